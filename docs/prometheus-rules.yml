@@ -1,35 +1,33 @@
 # Alerting rules for a shop that Prometheus scrapes as the job "bazaar". See operations/monitoring.md.
 # The shop restarts a crashed process within seconds, so these rules fire only for problems that last.
 # On PostgreSQL, a ready server needs no leader of its own. One on standby during an upgrade also counts as healthy.
-# Targets with the same `shop` label are the servers of one shop, and may come and go. A target without it counts as a
-# shop of its own, which is why a rule about a whole shop has two parts.
+# The job's targets are the servers of one shop, and may come and go. For several shops, give each a `shop` label.
 groups:
   - name: bazaar
     rules:
       - alert: BazaarNoServerReady
         # If all of a shop's targets disappear, this fires for a day.
         expr: >-
-          group by (job, shop) (last_over_time(up{job="bazaar",shop!=""}[1d]))
+          group by (job, shop) (last_over_time(up{job="bazaar"}[1d]))
           unless on (job, shop) bazaar_ready == 1
         for: 1m
         labels: { severity: critical }
-        annotations: { summary: "No server of {{ $labels.shop }} is ready to take orders." }
+        annotations: { summary: "No server of {{ or $labels.shop $labels.job }} is ready to take orders." }
       - alert: BazaarUnreachable
         expr: up{job="bazaar"} == 0
         for: 1m
-        labels: { severity: "{{ if $labels.shop }}warning{{ else }}critical{{ end }}" }
+        labels: { severity: warning }
         annotations: { summary: "Can't scrape {{ $labels.instance }}: the server is down, or it rejects the token." }
       - alert: BazaarNotReady
         expr: sum without (process) (bazaar_ready) == 0 unless sum without (process) (bazaar_standby) == 1
         for: 30s
-        labels: { severity: "{{ if $labels.shop }}warning{{ else }}critical{{ end }}" }
+        labels: { severity: warning }
         annotations: { summary: "The server at {{ $labels.instance }} isn't taking orders. GET /ready says why." }
       - alert: BazaarNoLeader
         expr: >-
           sum without (process) (bazaar_process_up{process=~"order-.+"})
-          unless sum without (process) (bazaar_leading) > 0 unless sum without (process) (bazaar_standby) == 1
-          unless sum without (process) (bazaar_ready) == 1
-          unless on (job, shop) bazaar_ready{shop!=""} == 1 unless on (job, shop) bazaar_leading{shop!=""} == 1
+          unless sum without (process) (bazaar_standby) == 1
+          unless on (job, shop) bazaar_ready == 1 unless on (job, shop) bazaar_leading == 1
         for: 30s
         labels: { severity: critical }
         annotations: { summary: "There is no leader, so orders fail with a 503. Replicas responding: {{ $value }}." }
@@ -73,11 +71,8 @@ groups:
       - alert: BazaarBackupOld
         # A new server may not know of the backups that were made on the one it replaced.
         expr: >-
-          time() - (
-            max by (job, shop) (last_over_time(bazaar_last_backup_timestamp_seconds{shop!=""}[7d]))
-              and on (job, shop) up
-            or bazaar_last_backup_timestamp_seconds{shop=""}
-          ) > 2 * 86400
+          time() - max by (job, shop) (last_over_time(bazaar_last_backup_timestamp_seconds[7d])) > 2 * 86400
+          and on (job, shop) up
         for: 5m
         labels: { severity: warning }
         annotations: { summary: "The last backup is {{ $value | humanizeDuration }} old." }
@@ -85,17 +80,11 @@ groups:
       - alert: BazaarNeverCopied
         # The shop is ready now and was ready two days ago. With `for: 2d`, every restart would reset the timer.
         expr: >-
-          (
-            max by (job, shop) (max_over_time(bazaar_ready{shop!=""}[1h])) == 1
-            and on (job, shop) max_over_time(bazaar_ready[5d] offset 2d) == 1
-            unless on (job, shop) last_over_time(bazaar_last_backup_timestamp_seconds[7d])
-          ) or (
-            sum without (process) (max_over_time(bazaar_ready{shop=""}[1h])) == 1
-            and sum without (process) (max_over_time(bazaar_ready[5d] offset 2d)) == 1
-            unless sum without (process) (last_over_time(bazaar_last_backup_timestamp_seconds[1h]))
-          )
+          max by (job, shop) (max_over_time(bazaar_ready[1h])) == 1
+          and on (job, shop) max_over_time(bazaar_ready[5d] offset 2d) == 1
+          unless on (job, shop) last_over_time(bazaar_last_backup_timestamp_seconds[7d])
         labels: { severity: warning }
-        annotations: { summary: "The shop {{ or $labels.shop $labels.instance }} has never been backed up." }
+        annotations: { summary: "The shop {{ or $labels.shop $labels.job }} has never been backed up." }
       - alert: BazaarClockBehind
         expr: bazaar_clock_behind_seconds > 60
         for: 1m
@@ -122,25 +111,20 @@ groups:
         # Only the leader's server counts them. The range keeps the timer running while another one takes over.
         expr: >-
           max by (job, shop) (
-            max_over_time((bazaar_hooks_stuck{shop!=""} and on (instance) bazaar_leading == 1)[5m:1m])
+            max_over_time((bazaar_hooks_stuck and on (instance) bazaar_leading == 1)[5m:1m])
           ) > 0
-          or (bazaar_hooks_stuck{shop=""} > 0 and on (instance) bazaar_leading == 1)
         for: 1h
         labels: { severity: warning }
         annotations: { summary: "Webhook deliveries are failing. Run bazaar hooks for details." }
       - alert: BazaarWebhookBehind
         # A server reports no age while it starts or has no leader. The range keeps the timer running meanwhile.
-        expr: >-
-          max by (job, shop) (last_over_time(bazaar_webhook_backlog_age_seconds{shop!=""}[2m])) > 120
-          or last_over_time(bazaar_webhook_backlog_age_seconds{shop=""}[2m]) > 120
+        expr: max by (job, shop) (last_over_time(bazaar_webhook_backlog_age_seconds[2m])) > 120
         for: 5m
         labels: { severity: warning }
         annotations: { summary: "A webhook is {{ $value | humanizeDuration }} behind. Run bazaar hooks for details." }
       - alert: BazaarEmailDelayed
         # Some emails wait on purpose, for up to five minutes.
-        expr: >-
-          max by (job, shop) (last_over_time(bazaar_email_backlog_age_seconds{shop!=""}[2m])) > 600
-          or last_over_time(bazaar_email_backlog_age_seconds{shop=""}[2m]) > 600
+        expr: max by (job, shop) (last_over_time(bazaar_email_backlog_age_seconds[2m])) > 600
         for: 5m
         labels: { severity: warning }
         annotations:

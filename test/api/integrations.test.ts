@@ -81,7 +81,7 @@ t.test('Prometheus scrapes the metrics and alerts when a replica is down', { ski
   const job = {
     job_name: 'bazaar',
     authorization: { credentials_file: join(cluster.data, 'admin-token') },
-    static_configs: [{ targets: [new URL(cluster.url).host], labels: { shop: 'merch' } }],
+    static_configs: [{ targets: [new URL(cluster.url).host] }],
   }
   const config = {
     // While replicas are paused, a scrape takes a second.
