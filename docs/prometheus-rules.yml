@@ -6,10 +6,10 @@ groups:
   - name: bazaar
     rules:
       - alert: BazaarNoServerReady
-        # If all of a shop's targets disappear, this fires for a day.
         expr: >-
-          group by (job, shop) (last_over_time(up{job="bazaar"}[1d]))
-          unless on (job, shop) bazaar_ready == 1
+          group by (job, shop) (up{job="bazaar"})
+          unless on (job, shop) bazaar_ready == 1 unless on (job, shop) bazaar_standby == 1
+          or absent(up{job="bazaar"})
         for: 1m
         labels: { severity: critical }
         annotations: { summary: "No server of {{ or $labels.shop $labels.job }} is ready to take orders." }

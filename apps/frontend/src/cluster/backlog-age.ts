@@ -2,8 +2,8 @@ import { type Clock, CoalescedCall, waitAtMost } from '@bazaar/contract'
 import { BackgroundTask } from '../tasks/background-task.ts'
 import type { ClusterMonitor } from './monitor.ts'
 
-/** How long a scrape waits for its own measurement before it takes the last one. A slow process counts as down. */
-export const backlogWaitMs = 250
+/** How long a scrape waits for its own measurement before it takes the last one. It outlasts a frozen process. */
+export const backlogWaitMs = 600
 
 /** A measurement that takes longer has failed. */
 export const backlogTimeoutMs = 5000

@@ -16,7 +16,7 @@ const takeServerLock = {
 
 /**
  * Reads each replica's session name, its server's lock, that of the leader's server, whether it leads, whether it's
- * this session, and whether its user seems to be this shop's. A session that only builds an index doesn't count.
+ * this session, whether its user seems to be this shop's, and its address. A session that builds an index is left out.
  */
 const selectReplicas = {
   name: 'replicas',
@@ -27,7 +27,8 @@ SELECT application_name,
   EXISTS (SELECT FROM locks, bazaar_leader WHERE locks.pid = replica.pid AND classid = ${lockClass}
     AND objid = (term % 2147483647)::int AND mode = 'ExclusiveLock'),
   pid = pg_backend_pid(),
-  usename = session_user OR NOT rolsuper AND has_table_privilege(usesysid, 'bazaar_leader', 'UPDATE')
+  usename = session_user OR NOT rolsuper AND has_table_privilege(usesysid, 'bazaar_leader', 'UPDATE'),
+  client_addr::text
 FROM pg_stat_activity AS replica JOIN pg_roles ON pg_roles.oid = usesysid
 WHERE datname = current_database() AND application_name LIKE '%${replicaNamePrefix}%'
   AND NOT EXISTS (SELECT FROM locks WHERE locks.pid = replica.pid AND objid = hashtext('index'))`,
@@ -36,6 +37,7 @@ WHERE datname = current_database() AND application_name LIKE '%${replicaNamePref
 
 interface ReplicaSession extends SessionName {
   readonly serverId: string | null
+  readonly address: unknown
   readonly isLeader: boolean
   readonly isOwn: boolean
 }
@@ -65,34 +67,44 @@ export class ServerList {
 
 async function readServers(session: PostgresSession): Promise<ConnectedServer[]> {
   const { rows } = await session.query(selectReplicas)
-  const replicas = rows.flatMap(([name, lockId, leaderServerId, isLeader, isOwn, isShopUser]): ReplicaSession[] => {
-    const parsed = parseApplicationName(String(name))
-    const serverId = (isLeader ? leaderServerId : lockId) as string | null
+  const replicas = rows.flatMap(
+    ([name, lockId, leaderServerId, isLeader, isOwn, isShopUser, address]): ReplicaSession[] => {
+      const parsed = parseApplicationName(String(name))
+      const serverId = (isLeader ? leaderServerId : lockId) as string | null
 
-    // An older release takes no lock unless it leads, so only its user tells which shop it belongs to.
-    if (parsed === null || (serverId === null && !(parsed.version === null && isShopUser))) return []
-    return [{ ...parsed, serverId, isLeader: isLeader === true, isOwn: isOwn === true }]
-  })
+      // An older release takes no lock unless it leads, so only its user tells which shop it belongs to.
+      if (parsed === null || (serverId === null && !(parsed.version === null && isShopUser))) return []
+      return [{ ...parsed, serverId, address, isLeader: isLeader === true, isOwn: isOwn === true }]
+    },
+  )
 
-  const servers = groupByServer(replicas).map(toServer)
+  // One server's replicas share an address, though behind a pooler, so do all servers.
+  const getAddress = (replica: ReplicaSession) =>
+    (replicas.find(({ serverId }) => serverId !== null && serverId === replica.serverId) ?? replica).address
+  const servers = [...Map.groupBy(replicas, getAddress).values()].flatMap(groupByServer).map(toServer)
   return servers.sort((a, b) => Number(a.host === null) - Number(b.host === null) || compareNames(a.host, b.host))
 }
 
-/** An older release's replica may be on a server that is being upgraded. Every server has one `order-1`. */
+/** An older release's replica may be on a server that is being upgraded. No server has a replica's number twice. */
 function groupByServer(replicas: readonly ReplicaSession[]): ReplicaSession[][] {
   const groups = Map.groupBy(replicas, ({ serverId }) => serverId)
-  const unplaced = (groups.get(null) ?? []).toSorted((a, b) => compareNames(a.replicaNumber, b.replicaNumber))
+  const unplaced = groups.get(null) ?? []
   groups.delete(null)
 
   const servers = [...groups.values()]
-  for (const replica of unplaced) {
-    const withRoom = servers.filter(server => server.every(each => each.replicaNumber !== replica.replicaNumber))
-    const server = withRoom.find(each => each.some(({ version }) => version === null)) ?? withRoom[0]
-    if (server === undefined) servers.push([replica])
-    else server.push(replica)
+  const findRoom = (number: string) => servers.filter(server => server.every(each => each.replicaNumber !== number))
+  for (const [number, { length }] of Map.groupBy(unplaced, ({ replicaNumber }) => replicaNumber)) {
+    while (findRoom(number).length < length) servers.push([])
   }
 
-  return servers
+  for (const replica of unplaced) {
+    const withRoom = findRoom(replica.replicaNumber)
+    const olderServer = withRoom.find(server => server.length === 0 || server.some(({ version }) => version === null))
+    const server = olderServer ?? withRoom[0]
+    server?.push(replica)
+  }
+
+  return servers.filter(server => server.length > 0)
 }
 
 /** While a server upgrades its replicas one by one, it still counts as its oldest version. */
