@@ -351,3 +351,26 @@ t.test('a draft gives way to a later product with its SKU in a handmade list too
   const { products, errors } = await read('SKU,Name,Price,Status\nA,Copy,1,draft\nA,Mug,2,active')
   t.strictSame([products, errors], [[{ name: 'A', title: 'Mug', price: 2 }], []])
 })
+
+t.test('with an empty stock cell, a new SKU gets the starting quantity and an existing one keeps its own', async t => {
+  const list = 'Name,Price,Stock\nCup,30,\nPlate,12,1\nJug,18,'
+  const tracked = [
+    'Handle,Title,Variant Inventory Tracker,Variant Inventory Qty,Variant Price',
+    'cup,Cup,shopify,,30\nplate,Plate,shopify,1,12\njug,Jug,shopify,,18',
+  ].join('\n')
+
+  for (const text of [list, tracked]) {
+    const { products, notes, errors } = await read(text)
+    t.strictSame({ notes, errors }, { notes: ['no quantity in the file: "Cup", "Jug"'], errors: [] })
+
+    const plan = planImport(products, [{ name: 'Jug', price: 18, quantity: 7 }], { startingQuantity: 5, counted: true })
+    t.strictSame(plan.changes, [
+      { name: 'Cup', price: 30, quantity: 5 },
+      { name: 'Plate', price: 12, quantity: 1 },
+    ])
+    t.strictSame(plan.counts, [])
+
+    const file = await openProductFile(Buffer.from(text), 'list.csv')
+    t.throws(() => readProducts(file), /row 2: the quantity is missing/, 'a shop still refuses to start from it')
+  }
+})

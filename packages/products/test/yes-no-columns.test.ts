@@ -96,8 +96,8 @@ t.test("the starting quantity applies to a product whose stock isn't tracked", a
   }
 
   for (const heading of headings.split(/\s*\|/)) t.strictSame(await getStock(heading), [9, 9, 9, 0, 4], heading)
-  t.strictSame(await getStock("Don't track stock"), [0, 3, 9, 4])
-  t.strictSame(await getStock('Track shipment'), [0, 3, 0, 4])
+  t.strictSame(await getStock("Don't track stock"), [0, 9, 3, 9, 4])
+  t.strictSame(await getStock('Track shipment'), [0, 9, 3, 0, 4])
 })
 
 t.test("Loyverse's export has the right stock and drafts", async t => {
