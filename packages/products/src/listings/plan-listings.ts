@@ -8,6 +8,7 @@ import { getCategoryName } from './details.ts'
 import { ListingIdAllocator } from './ids.ts'
 import { detailFields, hasSameOptionNames, matchListings } from './match-listings.ts'
 import { ImagePlanner } from './plan-images.ts'
+import { sortAlphabeticalSizes } from './sort-sizes.ts'
 
 export interface ListingPlanOptions {
   /** The titles of the SKUs that the same import creates or retitles. */
@@ -49,7 +50,8 @@ export function planListings(
     if (existing === undefined) {
       if (followsItsSku && !hasOwnContent(imported)) continue
 
-      const { handle, title, options } = imported
+      const { handle, title } = imported
+      const options = sortAlphabeticalSizes(imported)
       const details = pickDetails(imported, () => true)
       listings.push({ id: ids.take(handle), isNew: true, title, ...details, options, ...images.plan(imported) })
       if (imported.isDraft) notes.push(['new drafts', quoteValue(title)])
@@ -151,11 +153,13 @@ function chooseOptions(imported: ImportedListing, existing: ShopListing): Planne
   }))
 
   const statesOrder = imported.format === 'bazaar' || imported.format === 'woocommerce'
+  const options = sortAlphabeticalSizes(imported, existing)
   const isUnchanged =
     isSameText(usedOptions, imported.options) ||
+    isSameText(usedOptions, options) ||
     (!statesOrder && hasSameOptionNames(imported, existing) && hasSameVariants(imported.variants, existing))
 
-  return isUnchanged ? existing.options.map(({ name, values }) => ({ name, values: [...values] })) : imported.options
+  return isUnchanged ? existing.options.map(({ name, values }) => ({ name, values: [...values] })) : options
 }
 
 function describeChanges(planned: PlannedListing, existing: ShopListing): string[] {

@@ -1,6 +1,6 @@
 import { maxListingVariants } from '@bazaar/contract'
+import { compareOptionValues, isSizeValue } from '@bazaar/contract/store/size-order'
 import { chooseListingId } from './listing-ids.ts'
-import { compareOptionValues, isSizeValue } from './size-order.ts'
 import { createUnsavedListing, type StoredListing } from './stored-listing.ts'
 
 interface GroupMember {

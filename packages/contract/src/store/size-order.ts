@@ -23,8 +23,12 @@ export function compareOptionValues(a: string, b: string): number {
   )
 }
 
+export function isClothingSize(value: string): boolean {
+  return getClothingRank(value) !== null
+}
+
 export function isSizeValue(value: string): boolean {
-  return getClothingRank(value) !== null || getAmount(value) !== null
+  return isClothingSize(value) || getAmount(value) !== null
 }
 
 function compareRanks(a: number | null, b: number | null): number {

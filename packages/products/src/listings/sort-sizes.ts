@@ -1,0 +1,27 @@
+import { compareOptionValues, isClothingSize } from '@bazaar/contract/store/size-order'
+import type { ImportedListing, ShopListing } from '../model/types.ts'
+
+const alphabet = new Intl.Collator('en', { numeric: true })
+
+/**
+ * Returns a listing's options with "L, M, S" as "S, M, L", since platforms and spreadsheets sort sizes like any text.
+ * Bazaar's own spreadsheet has the order that the seller chose, and so does an `existing` option out of size order.
+ */
+export function sortAlphabeticalSizes(
+  { format, options }: ImportedListing,
+  existing?: ShopListing,
+): ImportedListing['options'] {
+  if (format === 'bazaar') return options
+
+  return options.map(({ name, values }) => {
+    const current = existing?.options.find(option => option.name === name)?.values ?? []
+    const shouldSort =
+      values.every(isClothingSize) && isSorted(values, alphabet.compare) && isSorted(current, compareOptionValues)
+
+    return { name, values: shouldSort ? values.toSorted(compareOptionValues) : values }
+  })
+}
+
+function isSorted(values: readonly string[], compare: (a: string, b: string) => number): boolean {
+  return values.toSorted(compare).every((value, index) => value === values[index])
+}
