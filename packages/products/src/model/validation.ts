@@ -114,6 +114,9 @@ function getCellError(value: unknown): string | null {
 
 function checkText(field: string, rawValue: unknown, text: string): string | null {
   if (rawValue === undefined || rawValue === '') return phrase('the {field} is missing', { field })
+  if (typeof rawValue !== 'string') {
+    return phrase('the {field} must be a string in quotes, got {got}', { field, got: quoteValue(rawValue) })
+  }
   if (text.includes('\ufffd')) {
     return phrase('the {field} {text} has an unreadable character (�)', { field, text: quoteValue(text) })
   }
@@ -132,6 +135,7 @@ const decimalsLabels = [
 
 function checkPrice(price: unknown, decimals: number): string | null {
   if (price === undefined) return phrase('the {field} is missing', { field: fieldLabels.price })
+  if (typeof price === 'string') return describeQuotedNumber(fieldLabels.price, price)
 
   const max = getMaxPrice(decimals)
 
@@ -142,6 +146,8 @@ function checkPrice(price: unknown, decimals: number): string | null {
 }
 
 function checkCount(field: string, count: unknown, min: number): string | null {
+  if (typeof count === 'string') return describeQuotedNumber(field, count)
+
   const isValid = Number.isInteger(count) && (count as number) >= min && (count as number) <= maxQuantity
   if (count === undefined || isValid) return null
   return phrase('the {field} must be a whole number from {min} to {max}, got {got}', {
@@ -150,6 +156,10 @@ function checkCount(field: string, count: unknown, min: number): string | null {
     max: maxQuantity,
     got: quoteValue(count),
   })
+}
+
+function describeQuotedNumber(field: string, text: string): string {
+  return phrase('the {field} must be a number without quotes, got the string {got}', { field, got: quoteValue(text) })
 }
 
 /** How many errors or products one message lists. */
