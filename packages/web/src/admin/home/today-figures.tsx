@@ -6,16 +6,17 @@ import { dayMs } from '../../shared/clock.ts'
 import { t } from '../../shared/i18n.ts'
 import { shipCount } from '../frame/navigation.tsx'
 import { ordersToShip } from '../orders/order-cache.ts'
+import { countLowStock, fetchUnitsSold } from '../products/low-stock.ts'
+import { lowStockDays } from '../products/product-rows.tsx'
+import { groupByListing } from '../products/store-order.ts'
 import { parcelOrders, pickupOrders, shippableOrders } from '../shipping/ship-orders.ts'
 import { formatCurrency, formatInteger, toShopDate } from '../state/format.ts'
+import { listingsBySku } from '../state/listing-state.ts'
 import { buildHref } from '../state/router.ts'
 import { areProductsLoaded, products, shopInfo, today, userCan } from '../state/shop-state.ts'
 import { storeInfo } from '../state/store-info.ts'
 import { type Figure, Figures } from '../ui/layout.tsx'
 import { useCurrentData } from './use-current-data.ts'
-
-/** A product is low on stock when at most this many units are available. */
-const lowStockUnits = 5
 
 /** Stands in for a figure until it has loaded. */
 const unknown = '–'
@@ -24,13 +25,14 @@ export function TodayFigures() {
   const date = today.value
   const hasOrders = userCan('orders')
   const sales = useCurrentData(() => apiGet(`/sales?from=${date}&to=${date}&payments`), [date])
+  const unitsSold = useCurrentData(fetchUnitsSold, [date])
 
   // Staff who only manage stock get only that figure.
   const isStockOnly = userCan('stock') && !hasOrders
   const figures = [
     ...(isStockOnly ? [] : describeSales(sales, hasOrders)),
     ...(hasOrders ? [describeShipping()] : []),
-    describeStock(),
+    describeStock(unitsSold),
   ]
 
   return (
@@ -102,19 +104,19 @@ function describeAge(paidAt: string): string {
   return days > 0 ? t('Oldest is {count} days old', { count: days }) : t('All from today')
 }
 
-function describeStock(): Figure {
-  const quantities = [...products.value.values()].map(({ quantity }) => quantity)
-  const low = quantities.filter(quantity => quantity > 0 && quantity <= lowStockUnits).length
+function describeStock(unitsSold: ReadonlyMap<string, number> | null): Figure {
+  const skus = [...products.value.values()]
+  const groups = groupByListing(skus, listingsBySku.value)
   // Some of these may only be reserved.
-  const unavailable = quantities.filter(quantity => quantity === 0).length
+  const unavailable = skus.filter(({ quantity }) => quantity === 0).length
 
   return {
     label: t('Low stock'),
-    value: areProductsLoaded.value ? formatInteger(low) : unknown,
+    value: areProductsLoaded.value && unitsSold !== null ? formatInteger(countLowStock(groups, unitsSold)) : unknown,
     hint:
       unavailable > 0
         ? t('{count} unavailable', { count: unavailable })
-        : t('{count} or fewer left', { count: lowStockUnits }),
+        : t('Likely to sell out within {days} days', { days: lowStockDays }),
     href: userCan('stock') ? buildHref('products') : undefined,
   }
 }

@@ -28,6 +28,7 @@ import { CloseOutDialog } from './close-out-dialog.tsx'
 import { UndecidedSales } from './queued-sales.tsx'
 import { Reservations } from './reservations.tsx'
 import { queuedSales } from './sale-storage.ts'
+import { useSoldOutLast } from './tile-order.ts'
 
 /** A product with this many units or fewer is shown as low on stock. */
 const lowStockThreshold = 5
@@ -83,7 +84,7 @@ export function RegisterView() {
 
 function ProductPicker() {
   const [query, setQuery] = useState('')
-  const matches = useProductSearch(products.value, query)
+  const matches = useSoldOutLast(useProductSearch(products.value, query))
   const [visibleProducts, showMoreButton] = useShowMore(matches, query)
   const labels = useUnavailableLabels(visibleProducts)
 
@@ -122,7 +123,6 @@ function describeEmptyList(query: string): string {
 /** `label` replaces the stock count. */
 type ProductTileProps = { product: Product; label: string | undefined }
 
-/** A sold-out product keeps its place, so that no other tile moves under the pointer. */
 function ProductTile({ product: { name, title = name, price }, label }: ProductTileProps) {
   const detailsId = useId()
   const quantity = getAvailableUnits(name)

@@ -1,0 +1,25 @@
+import type { Product } from '@bazaar/contract'
+import { useLayoutEffect, useState } from 'preact/hooks'
+import { areProductsLoaded, products } from '../state/shop-state.ts'
+import { getAvailableUnits } from './available-stock.ts'
+import { registerCart } from './cart.ts'
+
+const findSoldOutNames = (): ReadonlySet<string> =>
+  new Set([...products.value.keys()].filter(name => getAvailableUnits(name) === 0))
+
+/**
+ * Puts last what was sold out when the Register opened or its latest sale ended. A stock change alone moves no tile,
+ * even while the cart is empty, because the cashier may be reaching for the first item.
+ */
+export function useSoldOutLast(matches: readonly Product[]): readonly Product[] {
+  const [soldOutNames, setSoldOutNames] = useState(findSoldOutNames)
+  const isCartEmpty = registerCart.value.size === 0
+
+  useLayoutEffect(() => setSoldOutNames(findSoldOutNames()), [areProductsLoaded.value])
+  useLayoutEffect(() => {
+    if (isCartEmpty) setSoldOutNames(findSoldOutNames())
+  }, [isCartEmpty])
+
+  const isLast = ({ name }: Product) => soldOutNames.has(name)
+  return [...matches.filter(product => !isLast(product)), ...matches.filter(isLast)]
+}
