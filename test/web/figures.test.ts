@@ -61,6 +61,7 @@ t.test('Sales exports a row per product, and offers a date whatever the period i
       ',Tax,,,12,,',
       ',To Germany,,,9.8,,',
       ',Pickup,,,0,,',
+      ',other refunds and chargebacks,,,,11,',
     ],
   )
 

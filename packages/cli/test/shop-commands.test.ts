@@ -181,6 +181,7 @@ t.test("sales shows products, adjustments, and the totals that aren't zero, in a
     "MUG,'=Mug,3,1,24.3,8.1,txcd_99999999",
     ',Post,,,5,,',
     ',other extras,,,2,,',
+    ',other refunds and chargebacks,,,,-2.1,',
   ])
 })
 

@@ -119,3 +119,12 @@ t.test('a sale with several tax codes shows the value of each', async t => {
   t.match(sale, /,"txcd_35010000 30.50, none 20.00"$/)
   t.match(refund, /,"txcd_35010000, none"$/, "a refund doesn't repeat the whole order's values")
 })
+
+t.test("the admin's notes on packing and pickup get no column, but those on money do", async t => {
+  const notes = { packer: 'kim', missing: 'MUG', pickedUpAt: '2026-01-02T12:00:00Z' }
+  const data = { ...notes, refund: 'damaged', dispute: 'lost', withdrawn: '2026-01-03T12:00:00Z' }
+  const payment = { at: '2026-01-01T12:00:00Z', order: 1, lines: [], extras: [], amount: 5, data }
+
+  const [header] = exportPaymentsCsv([payment, { ...payment, isOnline: true }], 'UTC').split('\r\n')
+  t.match(header, ',amount,payment,dispute,refund,withdrawn,kind,')
+})

@@ -82,9 +82,12 @@ function sumLines(lines: Payment['lines']): number {
   return calculateOrderTotal({ lines: lines.map(line => ({ ...line, price: line.price ?? 0, returned: 0 })) })
 }
 
+/** What the admin notes on an order while it's packed and handed over. It has no bearing on the books. */
+const fulfillmentKeys = ['packer', 'missing', 'pickedUpAt']
+
 /** `payment` and the time of sale have their own columns. An online order's `page` is the secret in its buyer's link. */
 function listCustomFields({ data = {}, isOnline }: Payment): string[] {
-  const hiddenKeys = isOnline ? ['payment', 'packer', 'page', 'mail'] : ['payment', 'packer']
+  const hiddenKeys = ['payment', ...fulfillmentKeys, ...(isOnline ? ['page', 'mail'] : [])]
   if (getSaleTime({ data }) !== undefined) hiddenKeys.push('soldAt')
   return Object.keys(data).filter(key => !hiddenKeys.includes(key))
 }

@@ -1,8 +1,9 @@
 import type { ExtraSales, SalesReport } from '@bazaar/contract'
+import { sumAmounts } from '@bazaar/contract/api/money'
 import type { DecimalSeparator } from '../model/amount.ts'
 import { escapeSpreadsheetText, formatCsv } from '../table/csv.ts'
 
-/** A CSV file with a row per product, and then a row per adjustment. */
+/** A CSV file with a row per product, a row per adjustment, and a last row that makes it add up to net payments. */
 export function exportSalesCsv(sales: SalesReport, decimalSeparator?: DecimalSeparator): string {
   const productRows = sales.data.map(({ name, title = name, sold, returned, total, refund, taxCode = '' }) => {
     return [escapeSpreadsheetText(name), escapeSpreadsheetText(title), sold, returned, total, refund, taxCode]
@@ -10,9 +11,19 @@ export function exportSalesCsv(sales: SalesReport, decimalSeparator?: DecimalSep
   const adjustmentRows = listSalesAdjustments(sales).map(({ title, total }) => {
     return ['', escapeSpreadsheetText(title), '', '', total, '', '']
   })
+  const otherRefunds = sumOtherRefunds(sales)
+  const refundRows = otherRefunds === 0 ? [] : [['', 'other refunds and chargebacks', '', '', '', otherRefunds, '']]
 
   const headers = ['product', 'title', 'sold', 'returned', 'total', 'refund', 'tax code']
-  return formatCsv([headers, ...productRows, ...adjustmentRows], decimalSeparator)
+  return formatCsv([headers, ...productRows, ...adjustmentRows, ...refundRows], decimalSeparator)
+}
+
+/**
+ * What was paid back beyond the value of the returned products. It's negative if less was, as for a discounted product
+ * or an exchange. Older releases don't report what was paid back.
+ */
+function sumOtherRefunds({ refund = 0, refunded = refund, chargedBack = 0 }: Partial<SalesReport>): number {
+  return sumAmounts([refunded, chargedBack, -refund])
 }
 
 /** Lists the amounts that aren't for products, such as shipping and discounts. Older releases don't report any. */
