@@ -26,6 +26,7 @@ function render(overrides: Partial<BuyerEmailInput>, brand: Partial<EmailBrand> 
     currency: 'EUR',
     timeZone: 'Europe/Berlin',
     getImagePath: () => 'picture',
+    needsShipping: () => true,
     ...overrides,
   }
   return renderEmail(createBuyerEmail(input), { name: input.settings.name, logo: null, ...brand })
@@ -190,7 +191,26 @@ t.test("a partial refund's email lists all returns so far, without prices", asyn
   t.notMatch(text, 'T-Shirt')
   t.strictSame(text.match(/€[\d.]+/g), ['€5.00'])
   t.notMatch(render({ kind: 'refunded' }).text, /so far/i, 'nothing was returned')
-  t.notMatch(render({ kind: 'refunded', order: { ...order, lines, state: 'cancelled' } }).text, /so far/i)
+})
+
+t.test("a canceled order's refund email names all of its items", async t => {
+  const lines = [
+    { name: 'MUG', title: 'Mug', quantity: 1, returned: 0, price: 30 },
+    { name: 'LP', title: 'Limestone', quantity: 3, returned: 2, price: 20 },
+  ]
+  const { text } = render({ kind: 'refunded', order: { ...order, lines, state: 'cancelled' } })
+
+  t.match(text, /The order is canceled\.\W+Order summary\W+Mug\W+Qty 1\W+30\.00\W+Limestone\W+Qty 3\W+60\.00/)
+  t.notMatch(text, /so far/i)
+})
+
+t.test('only the list of what is in the package leaves out an item that needs no shipping', async t => {
+  const lines = [...order.lines, { name: 'SEAT', title: 'Workshop seat', quantity: 1, returned: 0, price: 65 }]
+  const input = { order: { ...order, lines }, needsShipping: (sku: string) => sku !== 'SEAT' }
+
+  t.match(render({ ...input, kind: 'shipped' }).text, /In this package\W+T-Shirt/)
+  t.notMatch(render({ ...input, kind: 'shipped' }).text, 'Workshop seat')
+  t.match(render({ ...input, kind: 'confirmation' }).text, 'Workshop seat')
 })
 
 t.test("the seller's digest neither lists nor counts canceled orders", async t => {

@@ -13,7 +13,8 @@ type Step = Partial<Omit<OrderLogEvent, 'payment'>> & { payment?: Partial<OrderP
 
 const reserve: Step = { state: 'held', payment: { status: 'open' } }
 const pay: Step = { change: { state: 'placed' }, payment: { refunded: 0 } }
-const ship: Step = { change: { packed: true }, packed: true, toPack: [-1], payment: { refunded: 0 } }
+const mug = { name: 'MUG', quantity: 1, returned: 0, price: 30 }
+const ship: Step = { change: { packed: true }, packed: true, lines: [mug], toPack: [-1], payment: { refunded: 0 } }
 const undo: Step = { change: { packed: false }, toPack: [1] }
 const cancel: Step = { state: 'cancelled', change: { state: 'cancelled' }, paid: 1 }
 const withPayment = (payment: Partial<OrderPayment>): Step => ({ payment })
@@ -44,6 +45,7 @@ async function follow(
   const deps = {
     outbox,
     positions: new PositionMap(),
+    needsShipping: (sku: string) => sku !== 'SEAT',
     wallClock: () => 1,
     orders: { listSince: () => entries.slice(-1).map(toLoggedOrder) },
     orderEvents: {
@@ -75,6 +77,13 @@ t.test('each step of an order is queued once', async t => {
   ])
   t.strictSame(await follow([reserve, pay, ship, undo]), ['confirmation'])
   t.strictSame(await follow([reserve, { state: 'cancelled', payment: { status: 'unpaid' } }]), [])
+})
+
+t.test('closing an order of which only a seat is left queues no email', async t => {
+  const seat = { ...mug, name: 'SEAT' }
+
+  t.strictSame(await follow([reserve, pay, { ...ship, lines: [mug, seat] }], 2), ['shipped'])
+  t.strictSame(await follow([reserve, pay, { ...ship, lines: [{ ...mug, returned: 1 }, seat] }], 2), [])
 })
 
 t.test('a buyer is told once that their bank debit has failed, unless they have paid another way', async t => {

@@ -40,6 +40,7 @@ async function setUp(t: Test, count: number, isClockTrusted = true) {
     buyers: { get: async (number: number) => ({ buyer: { email: `${number}@example.org` } }) },
     orders: { findWithPayment: async () => order },
     settler: { update: async () => null },
+    needsShipping: (sku: string) => sku !== 'SEAT',
     isJobRunner: () => true,
     isClockTrusted: () => isClockTrusted,
     onIdle: () => {},
@@ -93,6 +94,24 @@ t.test('a cancellation goes to a buyer who got an email or awaits a refund, unle
   t.equal(await send([createQueuedEmail('confirmation', 0), canceled]), '')
   t.equal(await send([createQueuedEmail('refunded', 0), canceled]), 'refunded sent')
   t.equal(await send([confirmation, canceled], { status: 'unpaid' }), 'confirmation sent', 'the debit has failed since')
+})
+
+t.test('no parcel or pickup is announced if only a seat is left of the order', async t => {
+  const send = async (kind: OutboxEmail['kind'], returnedMugs: number) => {
+    const { order, outbox, runRounds } = await setUp(t, 1)
+    const lines = [
+      { name: 'MUG', quantity: 2, returned: returnedMugs, price: 30 },
+      { name: 'SEAT', quantity: 1, returned: 0, price: 65 },
+    ]
+    Object.assign(order, { packed: true, lines })
+    await outbox.update([{ number: 1, edit: () => [createQueuedEmail(kind, 0)] }])
+    return runRounds(1, 60_000)
+  }
+
+  t.equal(await send('shipped', 1), 'sent')
+  t.equal(await send('shipped', 2), '')
+  t.equal(await send('pickup', 2), '')
+  t.equal(await send('confirmation', 2), 'sent')
 })
 
 t.test('a cancellation waits five minutes at most for Stripe to respond to a refund', async t => {

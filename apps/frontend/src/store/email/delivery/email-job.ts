@@ -34,12 +34,12 @@ export class EmailJob {
 
   constructor(deps: EmailJobDeps) {
     const { account, outbox, outboxRecords, mailer, composer, buyers, orders, settler, clock, wallClock, warn } = deps
-    const { shared, orderEvents, positions, listAlerts, isClockTrusted } = deps
+    const { shared, orderEvents, positions, listAlerts, needsShipping, isClockTrusted } = deps
     const isJobRunner = () => shared.jobs.isActive
     const onIdle = () => void this.#buyerRound.run()
 
     this.#deps = deps
-    this.#follower = new EventFollower({ outbox, orderEvents, positions, orders, wallClock })
+    this.#follower = new EventFollower({ outbox, orderEvents, positions, orders, needsShipping, wallClock })
     this.#sender = new BuyerSender({
       outbox,
       mailer,
@@ -47,6 +47,7 @@ export class EmailJob {
       buyers,
       orders,
       settler,
+      needsShipping,
       isJobRunner,
       onIdle,
       clock,

@@ -14,6 +14,9 @@ import type { OutboxEmail } from './outbox.ts'
 /** How long the email about a shipment waits, so that Undo can still cancel it. */
 const undoWindowMs = 60_000
 
+/** Whether a SKU goes into a parcel, by its current listing. A workshop seat doesn't, and an unknown SKU does. */
+export type NeedsShipping = (sku: string) => boolean
+
 /** One change of a store order. */
 export interface StoreOrderChange {
   readonly entry: OrderLogEvent
@@ -116,6 +119,13 @@ export function isOutdated(email: OutboxEmail, { state, packed, payment, data }:
     default:
       return false
   }
+}
+
+/** Whether an email would announce a parcel or a pickup, although nothing that is left of the order needs shipping. */
+export function announcesEmptyParcel(email: OutboxEmail, { lines }: StoreOrder, needsShipping: NeedsShipping): boolean {
+  if (!isShippingEmail(email)) return false
+
+  return !lines.some(({ name, quantity, returned }) => quantity > returned && needsShipping(name))
 }
 
 /** False if the order itself says what became of its confirmation, as it does after an older release has sent it. */

@@ -4,10 +4,12 @@ import { type StoreOrders, withPayment } from '../../payments/store-orders.ts'
 import { isCanceledAfterCheckout, updateCancellationEmail } from './cancellation-email.ts'
 import {
   addEmails,
+  announcesEmptyParcel,
   cancelFailedRefundEmails,
   cancelShippingEmail,
   createQueuedEmail,
   findNewEmails,
+  type NeedsShipping,
   needsPreviousEntry,
 } from './email-rules.ts'
 import type { Outbox, OutboxEdit } from './outbox.ts'
@@ -23,6 +25,7 @@ export interface EventFollowerDeps {
   readonly orderEvents: Pick<OrderEventReader, 'readAfter'>
   readonly positions: PositionMap
   readonly orders: Pick<StoreOrders, 'listSince'>
+  readonly needsShipping: NeedsShipping
   /** In ms since 1970. */
   readonly wallClock: () => number
 }
@@ -90,7 +93,8 @@ export class EventFollower {
     if (entry.change?.packed === false) return [{ number, edit: cancelShippingEmail }]
 
     const previous = needsPreviousEntry(order.payment) ? await this.#readPreviousEntry(entry, signal) : null
-    const added = findNewEmails({ entry, order, previous })
+    const candidates = findNewEmails({ entry, order, previous })
+    const added = candidates.filter(email => !announcesEmptyParcel(email, order, this.#deps.needsShipping))
     const edits: OutboxEdit[] = []
 
     if (added.length > 0 || order.payment.failedRefundCount) {

@@ -20,6 +20,7 @@ import { describeWithdrawals } from '../../checkout/withdrawals.ts'
 import type { StoreOrder } from '../../payments/settlement-types.ts'
 import { getPolicyLinks } from '../../settings/policy-links.ts'
 import type { StoreSettings } from '../../storage/stored-settings.ts'
+import type { NeedsShipping } from '../outbox/email-rules.ts'
 import type { OutboxEmail } from '../outbox/outbox.ts'
 import { wordings } from './languages/index.ts'
 import type { Wording } from './languages/wording.ts'
@@ -42,6 +43,7 @@ export interface BuyerEmailInput {
   readonly timeZone: string
   /** Returns the path of a product's image, relative to the storefront. */
   readonly getImagePath: (productName: string) => string | undefined
+  readonly needsShipping: NeedsShipping
 }
 
 interface Context extends BuyerEmailInput {
@@ -59,7 +61,7 @@ const bodies: Record<EmailKind, (context: Context) => Block[]> = {
   confirmation: describePurchase,
   shipped: context => [
     ...describeTracking(context),
-    listItems(context, context.wording.labels.inThisPackage, 'remaining'),
+    listItems(context, context.wording.labels.inThisPackage, 'packed'),
     ...describeDelivery(context),
   ],
   pickup: context => [
@@ -67,7 +69,7 @@ const bodies: Record<EmailKind, (context: Context) => Block[]> = {
     listItems(context, context.wording.labels.orderSummary, 'remaining'),
     ...describeDelivery(context),
   ],
-  refunded: context => [...describeRefund(context), ...listReturnedItems(context), ...linkToOrder(context)],
+  refunded: context => [...describeRefund(context), ...listRefundedItems(context), ...linkToOrder(context)],
   canceled: context => [
     ...describePendingRefund(context),
     ...linkToOrder(context),
@@ -183,11 +185,12 @@ function describeTracking(context: Context): Block[] {
 }
 
 /** Only the list of what was ordered has prices. */
-function listItems(context: Context, title: string, units: 'ordered' | 'remaining' | 'returned'): Block {
-  const { order, wording, formatMoney, getImagePath } = context
+function listItems(context: Context, title: string, units: 'ordered' | 'remaining' | 'packed' | 'returned'): Block {
+  const { order, wording, formatMoney, getImagePath, needsShipping } = context
   const items = order.lines.flatMap(({ name, title = name, quantity, returned, price }) => {
-    const count = { ordered: quantity, remaining: quantity - returned, returned }[units]
-    if (count === 0) return []
+    const remaining = quantity - returned
+    const count = { ordered: quantity, remaining, packed: remaining, returned }[units]
+    if (count === 0 || (units === 'packed' && !needsShipping(name))) return []
 
     const imagePath = getImagePath(name)
     return {
@@ -271,11 +274,12 @@ function describeRefund({ order, refund, wording, formatMoney }: Context): Block
   return sentences.length === 0 ? [] : [{ type: 'paragraph', text: sentences.join(' ') }]
 }
 
-/** The order doesn't say which items a refund pays for, so this lists all returns, without amounts. */
-function listReturnedItems(context: Context): Block[] {
+/** The order doesn't say which items a refund pays for, so this lists all returns, or all of a canceled order. */
+function listRefundedItems(context: Context): Block[] {
   const { order, wording } = context
-  const hasReturns = order.state !== 'cancelled' && order.lines.some(({ returned }) => returned > 0)
+  if (order.state === 'cancelled') return [listItems(context, wording.labels.orderSummary, 'ordered')]
 
+  const hasReturns = order.lines.some(({ returned }) => returned > 0)
   return hasReturns ? [listItems(context, wording.labels.returnedSoFar, 'returned')] : []
 }
 

@@ -5,6 +5,7 @@ import type { SkuImages } from '../../images/sku-images.ts'
 import type { StoreOrder } from '../../payments/settlement-types.ts'
 import type { StoreOrders } from '../../payments/store-orders.ts'
 import type { OnlineStore } from '../../settings/online-store.ts'
+import type { NeedsShipping } from '../outbox/email-rules.ts'
 import type { OutboxEmail } from '../outbox/outbox.ts'
 import { createBuyerEmail, type EmailBuyer } from './buyer-emails.ts'
 import { type EmailBrand, type EmailDocument, type RenderedEmail, renderEmail } from './layout.ts'
@@ -15,6 +16,7 @@ export interface EmailComposerDeps {
   readonly orders: Pick<StoreOrders, 'findWithPayment'>
   readonly brandImages: Pick<BrandImages, 'read'>
   readonly images: Pick<SkuImages, 'getVersion'>
+  readonly needsShipping: NeedsShipping
   readonly getTimeZone: () => Promise<string>
   readonly publicUrl: PublicUrl
 }
@@ -32,7 +34,7 @@ export class EmailComposer {
     order: StoreOrder,
     record: EmailBuyer,
   ): Promise<RenderedEmail> {
-    const { account, brandImages, images, getTimeZone, publicUrl } = this.#deps
+    const { account, brandImages, images, needsShipping, getTimeZone, publicUrl } = this.#deps
 
     const getImagePath = (name: string) => {
       const version = images.getVersion(name)
@@ -49,6 +51,7 @@ export class EmailComposer {
       currency: order.payment.currency ?? account.currency,
       timeZone: await getTimeZone(),
       getImagePath,
+      needsShipping,
     })
     return this.#render(document, await brandImages.read('header'))
   }
