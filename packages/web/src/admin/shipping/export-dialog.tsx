@@ -12,13 +12,15 @@ import { ErrorAlert } from '../ui/form.tsx'
 import { showToast } from '../ui/toast-state.ts'
 import { MissingAddressNotice } from './notices.tsx'
 import { rememberExportedAddresses } from './outdated-labels.tsx'
+import { hasParcel } from './parcel-contents.ts'
 import { targetOrders } from './selection.ts'
 import { lacksAddress, parcelOrders } from './ship-orders.ts'
 
 /** Exports addresses for a label service. */
 export function ExportDialog({ onClose }: { onClose: () => void }) {
   const { run, isBusy, error } = useAction()
-  const orders = targetOrders.value.filter(order => !lacksAddress(order))
+  const parcels = targetOrders.value.filter(hasParcel)
+  const orders = parcels.filter(order => !lacksAddress(order))
   const files = orders.length === 0 ? [] : splitLabelFiles(orders)
 
   useEffect(() => void run(loadOrdersToShip), [])
@@ -36,7 +38,7 @@ export function ExportDialog({ onClose }: { onClose: () => void }) {
         {t('It works with services that let you map columns, such as Pirate Ship, Sendcloud, and Click & Drop.')}
       </small>
       {files.length > 1 && <p>{t('Label services limit file size, so the export is split into several files.')}</p>}
-      <MissingAddressNotice orders={targetOrders.value.filter(lacksAddress)} />
+      <MissingAddressNotice orders={parcels.filter(lacksAddress)} />
       <ErrorAlert error={error} />
       <DialogActions onCancel={onClose}>
         {files.length > 0 &&
@@ -59,7 +61,10 @@ async function exportAddresses(shownOrders: readonly OrderWithBuyer[], fileName:
   await loadOrdersToShip()
 
   const numbers = new Set(shownOrders.map(({ number }) => number))
-  const orders = parcelOrders.peek().filter(order => numbers.has(order.number) && !lacksAddress(order))
+  const orders = parcelOrders
+    .peek()
+    .filter(hasParcel)
+    .filter(order => numbers.has(order.number) && !lacksAddress(order))
   if (orders.length > 0) downloadCsv(fileName, formatLabelsCsv(orders))
   rememberExportedAddresses(orders)
 

@@ -10,6 +10,7 @@ import { Badge } from '../ui/layout.tsx'
 import { Thumbnail } from '../ui/thumbnail.tsx'
 import { hasOutdatedLabel } from './outdated-labels.tsx'
 import { getMissingProducts, getOtherPacker } from './packing-claims.ts'
+import { needsShipping } from './parcel-contents.ts'
 import { canShip, getNotes, getRecipient, getShippingMethod, lacksAddress } from './ship-orders.ts'
 
 type OrderProps = { order: OrderWithBuyer }
@@ -35,7 +36,7 @@ export function Recipient({ order, warning = describeObstacle(order) }: OrderPro
 }
 
 export function PackingWarnings({ order }: OrderProps) {
-  const returnedLines = order.lines.filter(({ returned }) => returned > 0)
+  const returnedLines = order.lines.filter(({ name, returned }) => returned > 0 && needsShipping(name))
   const warnings = [
     ...(order.payment !== undefined && lacksAddress(order) ? [t('No shipping address')] : []),
     ...(hasOutdatedLabel(order) ? [t('Address changed after the export')] : []),
@@ -68,6 +69,7 @@ export const ItemList = ({ order }: OrderProps) => (
         <Thumbnail sku={name} />
         <span>
           <b class={units > 1 ? 'many' : undefined}>{formatInteger(units)}&nbsp;×</b> {title}
+          {!needsShipping(name) && <small>{t('Needs no shipping')}</small>}
         </span>
       </li>
     ))}

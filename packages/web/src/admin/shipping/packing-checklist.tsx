@@ -23,6 +23,7 @@ import {
   renewOrderClaim,
   reportMissingProduct,
 } from './packing-claims.ts'
+import { hasParcel, needsShipping } from './parcel-contents.ts'
 import { toggleInSet } from './selection.ts'
 import { getNotes, lacksAddress } from './ship-orders.ts'
 import { ship } from './shipments.ts'
@@ -37,19 +38,21 @@ const maxCheckboxes = 12
 /** Up to this many units of a product are scanned one by one. Beyond that, one scan covers them all. */
 const maxScansPerLine = 100
 
-/** A product to pack. `unitIds` has one entry for each unit that must be checked off. */
+/** A product of the order. `unitIds` has one entry for each unit that must be checked off. */
 type PackingLine = UnreturnedLine & { unitIds: readonly string[] }
 type SetChecked = (unitIds: readonly string[], isChecked: boolean) => void
+
+function countScans(sku: string, units: number): number {
+  if (!needsShipping(sku)) return 0
+  return units > maxScansPerLine ? 1 : units
+}
 
 const getPackingLines = (order: OrderWithBuyer): PackingLine[] =>
   getUnreturnedLines(order).map(({ name, title, units }) => ({
     name,
     title,
     units,
-    unitIds: Array.from(
-      { length: units > maxScansPerLine ? 1 : units },
-      (_, index) => `${order.number}/${index} ${name}`,
-    ),
+    unitIds: Array.from({ length: countScans(name, units) }, (_, index) => `${order.number}/${index} ${name}`),
   }))
 
 const getUnitIds = (order: OrderWithBuyer): string[] => getPackingLines(order).flatMap(line => line.unitIds)
@@ -63,6 +66,7 @@ export function PackingChecklist({ order, onShipped }: { order: OrderWithBuyer; 
   const { run, isBusy, error } = useAction()
   const [scanProblem, setScanProblem] = useState<string | null>(null)
   const uncheckedCount = countUnchecked(order)
+  const needsLabel = !isForPickup(order) && hasParcel(order)
   const finishLabel = isForPickup(order) ? t('Ready for pickup') : t('Mark as shipped')
 
   const setChecked: SetChecked = (unitIds, isChecked) => {
@@ -100,9 +104,9 @@ export function PackingChecklist({ order, onShipped }: { order: OrderWithBuyer; 
           />
         ))}
       </ul>
-      {!isForPickup(order) && !lacksAddress(order) && <address>{formatAddressLines(order.buyer).join(', ')}</address>}
+      {needsLabel && !lacksAddress(order) && <address>{formatAddressLines(order.buyer).join(', ')}</address>}
       <div class="row wrap packing-actions">
-        {!isForPickup(order) && <TrackingField orderNumber={order.number} />}
+        {needsLabel && <TrackingField orderNumber={order.number} />}
         <Button disabled={isBusy} onClick={() => run(() => postponeOrder(order))} label={t('Later')} />
         <Button variant="primary" disabled={uncheckedCount > 0 || isBusy} onClick={() => run(finish)}>
           {uncheckedCount > 0 ? t('{count} items to check off', { count: uncheckedCount }) : finishLabel}
@@ -117,6 +121,7 @@ function scanProduct(order: OrderWithBuyer, sku: string, setChecked: SetChecked)
   const line = getPackingLines(order).find(({ name }) => name === sku)
   const product = line?.title ?? getProductTitle(sku)
   if (line === undefined) return t('{product} isn’t in this order.', { product })
+  if (!needsShipping(sku)) return `${product}: ${t('Needs no shipping')}`
 
   const nextUnitId = line.unitIds.find(id => !checkedUnits.peek().has(id))
   if (nextUnitId === undefined) return t('That’s one {product} too many. Put it back.', { product })
@@ -133,7 +138,7 @@ function scanPaper(order: OrderWithBuyer, code: string): string | null {
 
   // While items are left, an unknown code is more likely the wrong product than the label.
   const isInTrackingField = document.activeElement?.matches('[data-order]')
-  const expectsLabel = !isForPickup(order) && (isInTrackingField || countUnchecked(order) === 0)
+  const expectsLabel = !isForPickup(order) && hasParcel(order) && (isInTrackingField || countUnchecked(order) === 0)
   return expectsLabel ? acceptScannedLabel(order.number, code) : t('{product} isn’t in this order.', { product: code })
 }
 
@@ -165,6 +170,7 @@ function ChecklistLine({ line, onChange, onMissing }: ChecklistLineProps) {
         <span class="grow">
           <b class={units > 1 ? 'many' : undefined}>{formatInteger(units)}&nbsp;×</b> <b>{product}</b>
           {getDisplayedSku(line) && <small>{name}</small>}
+          {!needsShipping(name) && <small>{t('Needs no shipping')}</small>}
         </span>
         <Button
           variant="link"
@@ -174,17 +180,19 @@ function ChecklistLine({ line, onChange, onMissing }: ChecklistLineProps) {
           label={t('Report missing')}
         />
       </div>
-      <div class="row wrap unit-boxes">
-        {groups.map((group, index) => (
-          <input
-            key={index}
-            type="checkbox"
-            aria-label={t('{product}, {at} of {all}', { product, at: index + 1, all: groups.length })}
-            checked={group.every(id => checkedUnits.value.has(id))}
-            onChange={event => onChange(group, event.currentTarget.checked)}
-          />
-        ))}
-      </div>
+      {groups.length > 0 && (
+        <div class="row wrap unit-boxes">
+          {groups.map((group, index) => (
+            <input
+              key={index}
+              type="checkbox"
+              aria-label={t('{product}, {at} of {all}', { product, at: index + 1, all: groups.length })}
+              checked={group.every(id => checkedUnits.value.has(id))}
+              onChange={event => onChange(group, event.currentTarget.checked)}
+            />
+          ))}
+        </div>
+      )}
     </li>
   )
 }

@@ -4,12 +4,13 @@ import { translateTitle } from '@bazaar/contract/store/standard-titles'
 import { chooseLanguage } from '@bazaar/contract/util/languages'
 import { isForPickup } from '@bazaar/products'
 import { language as adminLanguage, dateLocale } from '../../shared/i18n.ts'
-import { getUnreturnedLines } from '../orders/order-helpers.ts'
+import { getUnreturnedLines, type UnreturnedLine } from '../orders/order-helpers.ts'
 import { toShopDate } from '../state/format.ts'
 import { externalUrl, shopInfo } from '../state/shop-state.ts'
 import { storeInfo } from '../state/store-info.ts'
 import { getDisplayedSku } from '../ui/sku.ts'
 import { Thumbnail } from '../ui/thumbnail.tsx'
+import { needsShipping } from './parcel-contents.ts'
 import { getShippingMethod, lacksAddress } from './ship-orders.ts'
 import { SlipBarcode } from './slip-code.tsx'
 import { type SlipWording, slipWordings } from './slip-wording.ts'
@@ -41,21 +42,31 @@ export function PackingSlip({ order }: { order: OrderWithBuyer }) {
       </div>
       {order.data?.note && <p class="remark">{order.data.note}</p>}
       <ul class="list">
-        {lines.slice(index * maxLinesPerPage, (index + 1) * maxLinesPerPage).map(({ name, title, units }) => (
-          <li key={name} class="row">
-            <i class="tick" />
-            <Thumbnail sku={name} />
-            <span class="grow">
-              <b>{title}</b>
-              {getDisplayedSku({ name, title }) && <small>{name}</small>}
-            </span>
-            <b class="money">{wording.quantity(units.toLocaleString(language))}</b>
-          </li>
+        {lines.slice(index * maxLinesPerPage, (index + 1) * maxLinesPerPage).map(line => (
+          <SlipLine key={line.name} line={line} language={language} />
         ))}
       </ul>
       <SlipFooter wording={wording} />
     </article>
   ))
+}
+
+function SlipLine({ line, language }: { line: UnreturnedLine; language: Language }) {
+  const { name, title, units } = line
+  const wording = slipWordings[language]
+  const details = [getDisplayedSku(line) && name, !needsShipping(name) && wording.needsNoShipping].filter(Boolean)
+
+  return (
+    <li class="row">
+      <i class={needsShipping(name) ? 'tick' : 'tick unneeded'} />
+      <Thumbnail sku={name} />
+      <span class="grow">
+        <b>{title}</b>
+        {details.length > 0 && <small>{details.join(' · ')}</small>}
+      </span>
+      <b class="money">{wording.quantity(units.toLocaleString(language))}</b>
+    </li>
+  )
 }
 
 function ShopName({ wording }: { wording: SlipWording }) {

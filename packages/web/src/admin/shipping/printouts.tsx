@@ -8,7 +8,6 @@ import { t } from '../../shared/i18n.ts'
 import type { Slots } from '../../shared/ui/components.tsx'
 import { useAction } from '../../shared/ui/hooks.ts'
 import { cachedOrders, loadOrdersToShip, loadRoutedOrder } from '../orders/order-cache.ts'
-import { getUnreturnedLines } from '../orders/order-helpers.ts'
 import { formatInteger } from '../state/format.ts'
 import { buildHref } from '../state/router.ts'
 import { areProductsLoaded, indexByName } from '../state/shop-state.ts'
@@ -22,6 +21,7 @@ import { Thumbnail } from '../ui/thumbnail.tsx'
 import { MissingAddressNotice } from './notices.tsx'
 import { rememberPrintedSlips } from './outdated-slips.tsx'
 import { PackingSlip } from './packing-slip.tsx'
+import { getParcelLines } from './parcel-contents.ts'
 import { selectedNumbers, targetOrders } from './selection.ts'
 import { getNotes, lacksAddress, maxBatchOrders, pickupOrders, shippableOrders } from './ship-orders.ts'
 
@@ -102,7 +102,7 @@ function Slips({ orders, children, ...pageProps }: SlipsProps) {
 /** Adds up the products of many orders, so they can be picked in one walk along the shelves. */
 export function PickList() {
   const orders = selectedNumbers.value.size > 0 ? targetOrders.value : shippableOrders.value
-  const allLines = orders.flatMap(order => getUnreturnedLines(order).map(line => ({ ...line, number: order.number })))
+  const allLines = orders.flatMap(order => getParcelLines(order).map(line => ({ ...line, number: order.number })))
   const linesByProduct = Map.groupBy(allLines, ({ name }) => name)
   const neededProducts = allLines.map(({ name, title }) => ({ name, title }))
   const notes = orders.flatMap(order => getNotes(order).map(note => `#${order.number}: ${note}`))

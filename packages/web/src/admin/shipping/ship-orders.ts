@@ -7,6 +7,7 @@ import { t } from '../../shared/i18n.ts'
 import { ordersToShip, unpaidOrders } from '../orders/order-cache.ts'
 import { formatAdjustmentTitles } from '../orders/order-helpers.ts'
 import { shopInfo } from '../state/shop-state.ts'
+import { hasParcel } from './parcel-contents.ts'
 
 /** The most orders that are listed, printed, or marked at once. More rows than this make the page sluggish. */
 export const maxBatchOrders = 500
@@ -53,7 +54,9 @@ export const getNotes = ({ note, data }: OrderWithBuyer): string[] => [note ?? '
 
 /** Returns `announcement` only if shipping these orders emails someone. A store without an email account is told so. */
 export function describeEmails(orders: readonly OrderWithBuyer[], announcement: string): string {
-  const hasRecipient = orders.some(({ payment, buyer, packed }) => payment !== undefined && buyer?.email && !packed)
+  const hasRecipient = orders
+    .filter(hasParcel)
+    .some(({ payment, buyer, packed }) => payment !== undefined && buyer?.email && !packed)
   if (!hasRecipient || shopInfo.value?.isPaused) return ''
 
   return shopInfo.value?.sendsEmail ? announcement : t('Email isn’t set up, so customers aren’t notified.')

@@ -6,6 +6,7 @@ export interface SlipWording {
   readonly shipTo: string
   readonly pickupFor: string
   readonly noAddress: string
+  readonly needsNoShipping: string
   readonly order: string
   readonly testOrder: string
   readonly thanks: string
@@ -21,6 +22,7 @@ export const slipWordings: Record<Language, SlipWording> = {
     shipTo: 'Ship to',
     pickupFor: 'Pickup for',
     noAddress: 'No shipping address',
+    needsNoShipping: 'Needs no shipping',
     order: 'Order',
     testOrder: 'Test order',
     thanks: 'Thank you for your order!',
@@ -34,6 +36,7 @@ export const slipWordings: Record<Language, SlipWording> = {
     shipTo: 'Lieferadresse',
     pickupFor: 'Abholung durch',
     noAddress: 'Keine Lieferadresse',
+    needsNoShipping: 'Kein Versand nötig',
     order: 'Bestellung',
     testOrder: 'Testbestellung',
     thanks: 'Vielen Dank für Ihre Bestellung!',
@@ -47,6 +50,7 @@ export const slipWordings: Record<Language, SlipWording> = {
     shipTo: 'Dirección de envío',
     pickupFor: 'Recogida a nombre de',
     noAddress: 'Sin dirección de envío',
+    needsNoShipping: 'No requiere envío',
     order: 'Pedido',
     testOrder: 'Pedido de prueba',
     thanks: '¡Gracias por tu pedido!',
@@ -60,6 +64,7 @@ export const slipWordings: Record<Language, SlipWording> = {
     shipTo: 'Adresse de livraison',
     pickupFor: 'Retrait au nom de',
     noAddress: 'Aucune adresse de livraison',
+    needsNoShipping: 'Aucune expédition nécessaire',
     order: 'Commande',
     testOrder: 'Commande de test',
     thanks: 'Merci pour votre commande !',

@@ -6,6 +6,7 @@ import { t } from '../../shared/i18n.ts'
 import { persistedSignal } from '../../shared/storage.ts'
 import { Button } from '../ui/button.tsx'
 import { Dialog, DialogActions } from '../ui/dialog.tsx'
+import { hasParcel } from './parcel-contents.ts'
 import { type Shipment, skippedOrderMessages } from './shipments.ts'
 import { getTracking, isTrackingValid } from './tracking-drafts.ts'
 
@@ -24,7 +25,9 @@ export async function prepareShipments(orders: readonly OrderWithBuyer[]): Promi
   )
   if (invalid.length > 0) return null
 
-  const count = shipments.filter(({ order, tracking }) => tracking === undefined && !isForPickup(order)).length
+  const count = shipments.filter(
+    ({ order, tracking }) => tracking === undefined && !isForPickup(order) && hasParcel(order),
+  ).length
   if (count === 0 || hasAcceptedUntracked.peek()) return shipments
 
   const isConfirmed = await new Promise<boolean>(resolve => {
