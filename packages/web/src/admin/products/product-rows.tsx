@@ -15,6 +15,7 @@ import { getErrorMessages } from '../ui/error-messages.ts'
 import { Badge } from '../ui/layout.tsx'
 import { getDisplayedSku } from '../ui/sku.ts'
 import { Thumbnail } from '../ui/thumbnail.tsx'
+import { maxSelectedProducts, type ProductSelection } from './bulk-selection.ts'
 import { productDrafts } from './editor/product-drafts.ts'
 import { InlineEditField, SaveStatus } from './inline-edit.tsx'
 import type { ProductGroup } from './store-order.ts'
@@ -28,10 +29,16 @@ const fewUnits = 5
 /** From `useUnavailableLabels`. */
 type Labels = ReadonlyMap<string, string>
 
-type RowProps = { group: ProductGroup; isSearching: boolean; getDaysOfStock: (sku: Product) => number; labels: Labels }
+type RowProps = {
+  group: ProductGroup
+  isSearching: boolean
+  getDaysOfStock: (sku: Product) => number
+  labels: Labels
+  selection: ProductSelection
+}
 
 /** A product's row. One with variants opens into a row for each, and does so by itself during a search. */
-export function ProductRows({ group, isSearching, getDaysOfStock, labels }: RowProps) {
+export function ProductRows({ group, isSearching, getDaysOfStock, labels, selection }: RowProps) {
   const [isToggled, setToggled] = useState<boolean | null>(null)
   const { listing, skus } = group
   const [first] = skus
@@ -40,6 +47,7 @@ export function ProductRows({ group, isSearching, getDaysOfStock, labels }: RowP
   if (listing === undefined || listing.variants.length === 1) {
     return (
       <tr>
+        <SelectCell group={group} selection={selection} />
         <TitleCells group={group}>
           <small>{getDisplayedSku(first)}</small>
         </TitleCells>
@@ -57,6 +65,7 @@ export function ProductRows({ group, isSearching, getDaysOfStock, labels }: RowP
   return (
     <>
       <tr>
+        <SelectCell group={group} selection={selection} />
         <TitleCells group={group}>
           <Button variant="link" class="disclosure" aria-expanded={isOpen} onClick={() => setToggled(!isOpen)}>
             {t('{count} variants', { count: skus.length })}
@@ -68,6 +77,7 @@ export function ProductRows({ group, isSearching, getDaysOfStock, labels }: RowP
       {isOpen &&
         variants.map(({ sku, label }) => (
           <tr key={sku.name} class="variant">
+            <td class="select" />
             <td class="thumbnail" />
             <td class="title">
               {label} <small>{getDisplayedSku(sku)}</small>
@@ -86,6 +96,7 @@ export function ArchivedRow({ group }: { group: ProductGroup }) {
 
   return (
     <tr>
+      <td class="select" />
       <TitleCells group={group}>
         <small>{skus.map(sku => (sku.title === title ? getDisplayedSku(sku) : sku.title)).join(', ')}</small>
       </TitleCells>
@@ -102,6 +113,20 @@ export function ArchivedRow({ group }: { group: ProductGroup }) {
     </tr>
   )
 }
+
+const SelectCell = ({ group, selection }: Pick<RowProps, 'group' | 'selection'>) => (
+  <td class="select">
+    <label>
+      <input
+        type="checkbox"
+        aria-label={t('Select {product}', { product: group.title })}
+        checked={selection.has(group)}
+        disabled={!selection.has(group) && selection.groups.length >= maxSelectedProducts}
+        onChange={event => selection.toggle(group, event.currentTarget.checked)}
+      />
+    </label>
+  </td>
+)
 
 const TitleCells = ({ group: { key, title, listing }, children }: Slots<'children'> & { group: ProductGroup }) => (
   <>

@@ -1,6 +1,7 @@
 import type { OrderWithBuyer } from '@bazaar/contract'
 import { computed } from '@preact/signals'
 import { persistedSignal } from '../../shared/storage.ts'
+import { toggleInSet } from '../ui/selection.ts'
 import { parcelOrders } from './ship-orders.ts'
 
 export const selectedNumbers = persistedSignal<ReadonlySet<number>>('chosen', new Set())
@@ -22,14 +23,4 @@ export function setSelected(numbers: readonly number[], isSelected: boolean): vo
 /** Forgets the selected orders that were shipped or put on hold in the meantime. */
 export function pruneSelection(): void {
   selectedNumbers.value = new Set(selectedOrders.peek().map(({ number }) => number))
-}
-
-export function toggleInSet<Item>(set: ReadonlySet<Item>, items: readonly Item[], isIncluded: boolean): Set<Item> {
-  const updated = new Set(set)
-  for (const item of items) {
-    if (isIncluded) updated.add(item)
-    else updated.delete(item)
-  }
-
-  return updated
 }

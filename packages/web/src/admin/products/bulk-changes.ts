@@ -1,0 +1,101 @@
+/** Changes several products. Each succeeds or fails on its own, and repeating a change does no harm. */
+import type { ListingChange, Product } from '@bazaar/contract'
+import { maxListingsPerRequest } from '@bazaar/contract/store/listing-rules'
+import {
+  ApiRequestError,
+  catchApiError,
+  isRetryableApiError,
+  requestConcurrently,
+  requestWithRetry,
+} from '../../shared/api.ts'
+import { t } from '../../shared/i18n.ts'
+import { archiveSku, fetchListingBySku, loadListings } from '../state/listing-state.ts'
+import type { ProductGroup } from './store-order.ts'
+
+export type BulkChange = Pick<ListingChange, 'isDraft' | 'opens' | 'category'>
+export type Failures = ReadonlyMap<ProductGroup, ApiRequestError>
+
+const createRegroupedError = (): ApiRequestError =>
+  new ApiRequestError('CHANGED', t('Someone else changed this. Review it and try again.'))
+
+/** Whether the remaining requests would fail too, each perhaps only after a long wait. */
+const affectsAll = (error: ApiRequestError): boolean => isRetryableApiError(error) || [401, 403].includes(error.status)
+
+/** Runs a request for each batch, and records the failures. After one that affects all, it sends no more. */
+class BulkRun {
+  readonly failures = new Map<ProductGroup, ApiRequestError>()
+  #fatalError: ApiRequestError | null = null
+
+  async attempt(groups: readonly ProductGroup[], request: () => Promise<void>): Promise<void> {
+    const error = this.#fatalError ?? (await catchApiError(request))
+    if (error === null) return
+
+    if (affectsAll(error)) this.#fatalError = error
+    for (const group of groups) this.failures.set(group, error)
+  }
+}
+
+/** Sends only the members of `change`, and no version, so other people's edits neither get lost nor get in the way. */
+export async function changeProducts(groups: readonly ProductGroup[], change: BulkChange): Promise<Failures> {
+  const run = new BulkRun()
+
+  const targets: { group: ProductGroup; id: string }[] = []
+  await requestConcurrently(groups, group =>
+    run.attempt([group], async () => {
+      targets.push({ group, id: await findListingId(group) })
+    }),
+  )
+
+  for (let start = 0; start < targets.length; start += maxListingsPerRequest) {
+    const batch = targets.slice(start, start + maxListingsPerRequest)
+    const batchGroups = batch.map(({ group }) => group)
+
+    await run.attempt(batchGroups, async () => {
+      const body = { listings: batch.map(({ id }) => ({ id, ...change })) }
+      const { data } = await requestWithRetry('PUT', '/listings', { body })
+
+      for (const [index, group] of batchGroups.entries()) {
+        const error = data[index]?.error
+        if (error !== undefined) run.failures.set(group, toListingError(error))
+      }
+    })
+  }
+
+  // The outcome stands even if this read fails. The list also reloads by itself.
+  await catchApiError(loadListings)
+  return run.failures
+}
+
+/** Naming a bare SKU in `variants` would save this request, but would take it out of a product that it just joined. */
+async function findListingId({ key, listing }: ProductGroup): Promise<string> {
+  if (listing !== undefined) return listing.id
+
+  const latest = await fetchListingBySku(key)
+  if (latest === null || latest.variants.length > 1) throw createRegroupedError()
+  return latest.id
+}
+
+function toListingError({ reason, message, code }: { reason: string; message: string; code: number }): ApiRequestError {
+  // The server takes the id of a listing that was merged into another for that of a new one.
+  const isGone = message.startsWith('variants is missing')
+  return isGone ? createRegroupedError() : new ApiRequestError(reason, message, {}, code)
+}
+
+/** `archived` has the SKUs that Undo restores, which leaves out those that someone else archived first. */
+export async function archiveProducts(
+  groups: readonly ProductGroup[],
+): Promise<{ archived: Product[]; failures: Failures }> {
+  const run = new BulkRun()
+  const archived: Product[] = []
+  const targets = groups.flatMap(group => group.skus.map(sku => ({ group, sku })))
+
+  await requestConcurrently(targets, ({ group, sku }) =>
+    run.attempt([group], async () => {
+      const error = await catchApiError(() => archiveSku(sku))
+      if (error === null) archived.push(sku)
+      else if (error.reason !== 'PRODUCT_NOT_FOUND') throw error
+    }),
+  )
+
+  return { archived, failures: run.failures }
+}

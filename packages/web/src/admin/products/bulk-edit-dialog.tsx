@@ -1,0 +1,137 @@
+import { maxListingLabelLength } from '@bazaar/contract/store/listing-rules'
+import { getTimeZoneName } from '@bazaar/contract/util/days'
+import { useState } from 'preact/hooks'
+import { serverNow } from '../../shared/clock.ts'
+import { t } from '../../shared/i18n.ts'
+import { listingCategories } from '../state/listing-state.ts'
+import { shopTimeZone } from '../state/shop-state.ts'
+import { Button } from '../ui/button.tsx'
+import { Dialog, DialogActions } from '../ui/dialog.tsx'
+import { Field, TextField } from '../ui/fields.tsx'
+import { Checkbox, Form } from '../ui/form.tsx'
+import { incompleteTime } from '../ui/launch-time.ts'
+import { LaunchTimeField } from '../ui/launch-time-field.tsx'
+import { showToast } from '../ui/toast-state.ts'
+import { parseWallTime } from '../ui/wall-time.ts'
+import { type BulkChange, changeProducts, type Failures } from './bulk-changes.ts'
+import { FailureAlert } from './bulk-failure-alert.tsx'
+import type { ProductSelection } from './bulk-selection.ts'
+
+/** The values of the choices that aren't a category. No category has a line break. */
+const unchanged = '\nunchanged'
+const newCategory = '\nnew'
+
+const initialForm = { launchTime: '', clearsLaunchTime: false, status: unchanged, category: unchanged, newName: '' }
+type EditForm = typeof initialForm
+type FieldsProps = { form: EditForm; set: (changes: Partial<EditForm>) => void }
+
+export function EditDialog({ selection, onClose }: { selection: ProductSelection; onClose: () => void }) {
+  const [form, setForm] = useState(initialForm)
+  const [timeError, setTimeError] = useState<string>()
+  const [failures, setFailures] = useState<Failures>(new Map())
+  const [isSaving, setSaving] = useState(false)
+  const { groups } = selection
+  const count = groups.length
+  const timeZone = getTimeZoneName(shopTimeZone.value)
+
+  const set = (changes: Partial<EditForm>) => {
+    setForm(current => ({ ...current, ...changes }))
+    setTimeError(undefined)
+  }
+
+  const save = async () => {
+    const hasTime = form.launchTime !== '' && !form.clearsLaunchTime
+    const opensMs = hasTime ? parseWallTime(form.launchTime, timeZone) : null
+    const error = hasTime ? checkTime(form.launchTime, opensMs) : undefined
+    if (error !== undefined) return setTimeError(error)
+
+    const change = toChange(form, opensMs)
+    if (Object.keys(change).length === 0) return onClose()
+
+    setFailures(new Map())
+    setSaving(true)
+    const failed = await changeProducts(groups, change).finally(() => setSaving(false))
+    if (failed.size < count) showToast(t('{count} products updated.', { count: count - failed.size }))
+    if (failed.size === 0) return onClose()
+
+    setFailures(failed)
+    selection.replace([...failed.keys()])
+  }
+
+  // Closing wouldn't stop the save, and would hide its failures.
+  const cancel = () => isSaving || onClose()
+
+  return (
+    <Dialog title={t('Edit {count} products', { count })} onClose={cancel}>
+      <Form class="stack" onSubmit={save}>
+        {!form.clearsLaunchTime && (
+          <LaunchTimeField
+            hint={t('Leave this empty to keep each product’s launch time. Time zone: {timeZone}.', { timeZone })}
+            error={timeError}
+            value={form.launchTime}
+            onValueChange={launchTime => set({ launchTime })}
+          />
+        )}
+        <Checkbox
+          label={t('Remove the launch time, and sell active products right away')}
+          checked={form.clearsLaunchTime}
+          onChange={event => set({ clearsLaunchTime: event.currentTarget.checked })}
+        />
+        <Field label={t('Status')}>
+          <select value={form.status} onChange={event => set({ status: event.currentTarget.value })}>
+            <option value={unchanged}>{t('Don’t change')}</option>
+            <option value="active">{t('Active')}</option>
+            <option value="draft">{t('Draft')}</option>
+          </select>
+        </Field>
+        <CategoryFields form={form} set={set} />
+        <FailureAlert failures={failures} />
+        <DialogActions onCancel={cancel}>
+          <Button variant="primary" type="submit" disabled={count === 0} aria-busy={isSaving} label={t('Save')} />
+        </DialogActions>
+      </Form>
+    </Dialog>
+  )
+}
+
+const CategoryFields = ({ form, set }: FieldsProps) => (
+  <>
+    <Field label={t('Category')}>
+      <select value={form.category} onChange={event => set({ category: event.currentTarget.value })}>
+        <option value={unchanged}>{t('Don’t change')}</option>
+        <option value="">{t('None')}</option>
+        {listingCategories.value.map(category => (
+          <option key={category} value={category}>
+            {category}
+          </option>
+        ))}
+        <option value={newCategory}>{t('New category…')}</option>
+      </select>
+    </Field>
+    {form.category === newCategory && (
+      <TextField
+        label={t('Category name')}
+        required
+        pattern=".*\S.*"
+        maxLength={maxListingLabelLength}
+        value={form.newName}
+        onValueChange={newName => set({ newName })}
+      />
+    )}
+  </>
+)
+
+function checkTime(text: string, opensMs: number | null): string | undefined {
+  if (text === incompleteTime) return t('Enter both a date and a time, or leave this empty.')
+  if (opensMs === null) return t('This time doesn’t exist in your shop’s time zone. Choose another.')
+  return opensMs > serverNow.peek() ? undefined : t('Choose a time in the future, or leave this empty.')
+}
+
+function toChange({ clearsLaunchTime, status, category, newName }: EditForm, opensMs: number | null): BulkChange {
+  const change: BulkChange = {}
+  if (clearsLaunchTime) change.opens = null
+  if (opensMs !== null) change.opens = new Date(opensMs).toISOString()
+  if (status !== unchanged) change.isDraft = status === 'draft'
+  if (category !== unchanged) change.category = (category === newCategory ? newName.trim() : category) || null
+  return change
+}
