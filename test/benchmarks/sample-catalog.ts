@@ -22,10 +22,11 @@ export async function addSampleProducts(
   { put }: BenchmarkShop,
   [first, last]: readonly [number, number],
   imageIds: readonly string[],
+  terms: { readonly opens?: string } = {},
 ): Promise<void> {
   for (let start = first; start <= last; start += maxListingsPerRequest) {
     const length = Math.min(maxListingsPerRequest, last - start + 1)
-    const listings = Array.from({ length }, (_, index) => createListing(start + index, imageIds))
+    const listings = Array.from({ length }, (_, index) => ({ ...createListing(start + index, imageIds), ...terms }))
     const products = listings.flatMap(({ title, variants }) =>
       variants.map(({ name, values }) => ({ name, title: [title, ...values].join(' - '), price: 24, quantity: 50 })),
     )

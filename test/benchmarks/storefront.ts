@@ -2,7 +2,9 @@
  * Measures the storefront with 300 and with 3,000 products: how a first visit feels on a phone with a slow connection,
  * what it downloads, and whether pages get slower or larger with the catalog. Run it on an idle machine with Chromium:
  *
- *     node test/benchmarks/storefront.ts [--latency 150]
+ *     node test/benchmarks/storefront.ts [--latency 150] [--locale en-US] [--time-zone UTC] [--drop]
+ *
+ * With `--drop`, the photos are portraits, and every product has a launch time.
  */
 import { parseArgs } from 'node:util'
 import { maxImageSidePx, maxThumbnailSidePx } from '@bazaar/contract'
@@ -12,16 +14,26 @@ import { type BenchmarkShop, getMedian, reportResults, withBenchmarkShop } from 
 import { addSampleProducts } from './sample-catalog.ts'
 import { drawPhoto } from './sample-photos.ts'
 
-const { values: flags } = parseArgs({ options: { latency: { type: 'string', default: '150' } } })
+const { values: flags } = parseArgs({
+  options: {
+    latency: { type: 'string', default: '150' },
+    locale: { type: 'string', default: 'en-US' },
+    'time-zone': { type: 'string', default: 'UTC' },
+    drop: { type: 'boolean', default: false },
+  },
+})
 
 /** These are Lighthouse's phone and its "slow 4G": 1.6 Mbit/s down, 750 kbit/s up, and 150 ms per round trip. */
-const phone = { viewport: { width: 412, height: 823 }, deviceScaleFactor: 1.75, isMobile: true, locale: 'en-US' }
+const phone = { viewport: { width: 412, height: 823 }, deviceScaleFactor: 1.75, isMobile: true }
 const slow4G = { offline: false, latency: Number(flags.latency), downloadThroughput: 200_000, uploadThroughput: 93_750 }
+
+const photoRatio = flags.drop ? 3 / 4 : 1
+const terms = flags.drop ? { opens: '2099-09-30T22:30Z' } : {}
 
 /** The sizes that the admin gives to uploads. */
 const photoFormats = [
-  { width: maxImageSidePx, height: maxImageSidePx, type: 'image/jpeg', quality: 0.8 },
-  { width: maxThumbnailSidePx, height: maxThumbnailSidePx, type: 'image/webp', quality: 0.78 },
+  { width: maxImageSidePx * photoRatio, height: maxImageSidePx, type: 'image/jpeg', quality: 0.8 },
+  { width: maxThumbnailSidePx * photoRatio, height: maxThumbnailSidePx, type: 'image/webp', quality: 0.78 },
 ]
 const headerFormat = { width: 1440, height: 360, type: 'image/jpeg', quality: 0.75 }
 
@@ -53,13 +65,13 @@ async function compareCatalogs(target: BenchmarkShop, browser: Browser): Promise
   await target.put('/store', { name: 'Night Trains', text: 'Records and merch.', delivery, key: 'sk_live_mock' })
   const imageIds = await uploadPhotos(target, await browser.newPage())
 
-  await addSampleProducts(target, [1, 300], imageIds)
+  await addSampleProducts(target, [1, 300], imageIds, terms)
 
   // Otherwise, the small catalog would be measured on code that hasn't been optimized yet, which would hide growth.
   await measureServer(target, 2)
   const small = [...(await measureVisits(target, browser)), ...(await measureServer(target, 2 + timedRequestCount))]
 
-  await addSampleProducts(target, [301, 3000], imageIds)
+  await addSampleProducts(target, [301, 3000], imageIds, terms)
   const large = [...(await measureVisits(target, browser)), ...(await measureServer(target, 2500))]
 
   const rows = small.map(({ label, value }, index) => [
@@ -97,7 +109,7 @@ async function measureVisits({ url }: BenchmarkShop, browser: Browser): Promise<
 
 /** Opens a page with an empty cache, and stays until it has polled the stock. */
 async function measureVisit(browser: Browser, name: string, url: string): Promise<Measurement[]> {
-  const page = await browser.newPage(phone)
+  const page = await browser.newPage({ ...phone, locale: flags.locale, timezoneId: flags['time-zone'] })
   const session = await page.context().newCDPSession(page)
   await session.send('Network.enable')
   await session.send('Network.emulateNetworkConditions', slow4G)

@@ -3,6 +3,7 @@
 import type { ListingImage } from './image.ts'
 import type { ListingFieldValues } from './listing-rules.ts'
 import type { BrandImage, PublicStoreSettings } from './store-settings.ts'
+import type { TileShape } from './tile-shape.ts'
 
 export interface StorefrontLink {
   readonly title: string
@@ -51,6 +52,8 @@ export interface BrowseContent {
   /** The path without a query, for links to other pages of the results. */
   readonly link: string
   readonly tiles: readonly ProductTile[]
+  /** The same on every page of the store. */
+  readonly tileShape: TileShape
   readonly page: number
   readonly pageCount: number
   readonly categories: readonly StorefrontLink[]

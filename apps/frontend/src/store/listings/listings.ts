@@ -17,6 +17,7 @@ import {
   type StoreListing,
   type StoreVariant,
 } from '@bazaar/contract'
+import { chooseTileShape, type TileShape } from '@bazaar/contract/store/tile-shape'
 import type { SharedState } from '../../records/shared-state.ts'
 import type { LegacyImport } from '../legacy/file-import.ts'
 import type { CatalogMirror, MirroredProduct } from './catalog-mirror.ts'
@@ -24,7 +25,7 @@ import type { ProductDescriptions } from './descriptions.ts'
 import { ListingDirectory, type ListingImageSource } from './directory.ts'
 import { ListingEditor } from './editor.ts'
 import { LiveListings, type LiveListingsDeps } from './live-listings.ts'
-import { getVariantRevision, type PublicListing } from './public-listings.ts'
+import { getVariantRevision, type PublicListing, type PublicListings } from './public-listings.ts'
 import { keepUsedValues, type StoredListing } from './stored-listing.ts'
 
 export interface ListingsDeps extends Pick<LiveListingsDeps, 'activeOrders'> {
@@ -70,6 +71,8 @@ export interface StockQuery {
 export class Listings {
   readonly #deps: ListingsDeps
   readonly #live: LiveListings
+  /** Counted once for each state of the listings and images. The key is weak, so that old listings are let go. */
+  #tileShapes = new WeakMap<PublicListings, TileShape>()
   readonly directory: ListingDirectory
   readonly editor: ListingEditor
 
@@ -84,7 +87,10 @@ export class Listings {
     this.editor = new ListingEditor({ directory, mirror, images, shared, legacy, descriptions, clock })
 
     records.subscribe(recordPaths.descriptions, () => this.#live.noteContentChange())
-    images.subscribe(() => this.#live.noteContentChange())
+    images.subscribe(() => {
+      this.#tileShapes = new WeakMap()
+      this.#live.noteContentChange()
+    })
   }
 
   /** Call this before reading. @throws BazaarError `NO_QUORUM` */
@@ -117,6 +123,16 @@ export class Listings {
 
   get count(): number {
     return this.#live.current.items.length
+  }
+
+  /** Sold-out listings count too, so that a sale never changes the shape. */
+  get tileShape(): TileShape {
+    const { current } = this.#live
+    const shape =
+      this.#tileShapes.get(current) ?? chooseTileShape(current.items.map(({ listing }) => this.#findTileImage(listing)))
+    this.#tileShapes.set(current, shape)
+
+    return shape
   }
 
   all(): ListingTile[] {
@@ -241,11 +257,14 @@ export class Listings {
 
   #toTile({ listing, variants, stock }: PublicListing): ListingTile {
     const { id, title, opens } = listing
-    const withImages = this.directory.withSkuImages(listing)
-    const image =
-      this.#findCover(withImages.images) ?? this.#findCover(withImages.variants.map(variant => variant.image))
+    const image = this.#findTileImage(listing)
 
     return { id, link: getListingLink(id), title, image, variantCount: variants.length, opens, ...stock }
+  }
+
+  #findTileImage(listing: StoredListing): ListingImage | null {
+    const { images, variants } = this.directory.withSkuImages(listing)
+    return this.#findCover(images) ?? this.#findCover(variants.map(variant => variant.image))
   }
 
   #toVariant({ name, values, image }: ListingVariant): StoreVariant | null {

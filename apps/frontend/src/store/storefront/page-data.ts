@@ -96,6 +96,7 @@ function browse(
     subject: category?.name ?? subject,
     link,
     tiles: tiles.map(toProductTile),
+    tileShape: listings.tileShape,
     page,
     pageCount,
     categories: listings.categories.map(toCategoryLink),

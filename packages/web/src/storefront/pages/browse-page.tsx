@@ -1,5 +1,6 @@
 import type { BrowseContent, ProductTile } from '@bazaar/contract'
 import { isOutOfStock } from '@bazaar/contract/store/price-range'
+import type { TileShape } from '@bazaar/contract/store/tile-shape'
 import { t } from '../../shared/i18n.ts'
 import { useLiveTiles } from '../state/live-stock.ts'
 import { getLanguageQuery, storefrontInfo, toStoreUrl } from '../state/store-info.ts'
@@ -39,9 +40,9 @@ export function BrowsePage({ content }: { content: BrowseContent }) {
       <h1 class={heading.length > maxHeadlineLength ? 'intro plain-text long' : 'intro plain-text'}>{heading}</h1>
       <StoreStatus />
       {(content.hasSearch || content.categories.length > 0) && <BrowseBar content={content} />}
-      <div class={isFew ? 'grid few' : 'grid'}>
+      <div class={`grid shape-${content.tileShape}${isFew ? ' few' : ''}`}>
         {tiles.map((tile, index) => (
-          <Tile key={tile.id} tile={tile} priority={getPriority(index)} />
+          <Tile key={tile.id} tile={tile} shape={content.tileShape} priority={getPriority(index)} />
         ))}
         {tiles.length === 0 && (
           <p class="empty">{content.kind === 'search' ? t('No products match your search.') : t('No products yet.')}</p>
@@ -99,16 +100,17 @@ function SearchForm({ search }: { search: string }) {
   )
 }
 
-function Tile({ tile, priority }: { tile: ProductTile; priority: ImagePriority }) {
+function Tile({ tile, shape, priority }: { tile: ProductTile; shape: TileShape; priority: ImagePriority }) {
   return (
     <a class={isOutOfStock(tile) ? 'tile out' : 'tile'} href={toStoreUrl(tile.link)}>
       <FramedImage
         image={tile.image}
         sizes="(max-width: 600px) 45vw, (max-width: 900px) 30vw, 300px"
         priority={priority}
+        tileShape={shape}
       />
       <h2>{tile.title}</h2>
-      <p>
+      <p class={tile.opens === null ? undefined : 'launch'}>
         <span>{formatPriceFrom(tile.price, tile.maxPrice > tile.price)}</span> <StockBadge stock={tile} />
       </p>
     </a>

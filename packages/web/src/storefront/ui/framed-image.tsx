@@ -1,5 +1,6 @@
 import type { ListingImage } from '@bazaar/contract'
 import { maxThumbnailSidePx } from '@bazaar/contract/store/image-rules'
+import { getTileFit, type TileShape } from '@bazaar/contract/store/tile-shape'
 
 /**
  * `high` is for a page's main image, and `eager` for others at its top. Browsers start `lazy` images up to several
@@ -13,13 +14,12 @@ interface FramedImageProps {
   sizes: string
   alt?: string
   priority?: ImagePriority
+  /** Set for the cover on a tile. Any other photo is shown whole, in a square. */
+  tileShape?: TileShape
 }
 
-/** An image whose sides differ by more than this factor doesn't pass for a square, so the grid gives it a margin. */
-const maxSquareRatio = 1.03
-
-/** A whole product photo, in a square that has its size before the photo loads. */
-export function FramedImage({ image, sizes, alt = '', priority = 'lazy' }: FramedImageProps) {
+/** A product photo, in a frame that has its size before the photo loads. */
+export function FramedImage({ image, sizes, alt = '', priority = 'lazy', tileShape }: FramedImageProps) {
   if (image === null) {
     return (
       <span class="image missing">
@@ -31,12 +31,12 @@ export function FramedImage({ image, sizes, alt = '', priority = 'lazy' }: Frame
   }
 
   const { width, height } = image
-  const isOblong = Math.max(width, height) > maxSquareRatio * Math.min(width, height)
-  const frameClass = isOblong ? 'image oblong' : 'image'
+  const frameClass = tileShape ? `cover ${getTileFit(image, tileShape)}` : 'image'
   const isDeferred = priority === 'deferred'
+  const isOwnFrame = !isDeferred && !tileShape
   const photo = (
     <img
-      class={isDeferred ? undefined : frameClass}
+      class={isOwnFrame ? frameClass : undefined}
       loading={isDeferred || priority === 'lazy' ? 'lazy' : undefined}
       fetchpriority={priority === 'high' ? 'high' : undefined}
       sizes={sizes}
@@ -48,10 +48,13 @@ export function FramedImage({ image, sizes, alt = '', priority = 'lazy' }: Frame
     />
   )
 
-  return isDeferred ? <span class={`${frameClass} deferred`}>{photo}</span> : photo
+  return isOwnFrame ? photo : <span class={isDeferred ? `${frameClass} deferred` : frameClass}>{photo}</span>
 }
 
-/** The longer side counts as the width, because it's the one that spans the square. */
+/**
+ * The longer side counts as the width, because it's the one that spans a square. That also keeps portrait tiles on
+ * their thumbnails, which are a little less sharp there, but a fraction of the download.
+ */
 function getSourceSet({ url, thumbnailUrl, width, height }: ListingImage): string | undefined {
   const longerSide = Math.max(width, height)
   if (thumbnailUrl === null || longerSide <= maxThumbnailSidePx) return undefined

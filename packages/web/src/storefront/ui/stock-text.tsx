@@ -1,7 +1,8 @@
 import type { ProductTile, StockLevel } from '@bazaar/contract'
 import { isOutOfStock } from '@bazaar/contract/store/price-range'
 import { t } from '../../shared/i18n.ts'
-import { formatStorePrice, isUpcoming, storefrontInfo } from '../state/store-info.ts'
+import { formatStorePrice, isUpcoming, storefrontInfo, storeState } from '../state/store-info.ts'
+import { formatLaunchTime } from './launch-time.ts'
 
 /** The remaining stock is shown from this number down. */
 const lowStockThreshold = 5
@@ -14,12 +15,22 @@ const LowStock = ({ count }: { count: number }) => <span class="low">{t('Only {c
 
 /** The few words on a tile. */
 export function StockBadge({ stock }: { stock: ProductTile }) {
-  if (isUpcoming(stock.opens)) return <b>{t('Coming soon')}</b>
+  if (isUpcoming(stock.opens)) return <b>{describeLaunch(stock.opens)}</b>
   if (isOutOfStock(stock)) return <b>{t('Sold out')}</b>
   // Unpaid orders, online or elsewhere, have reserved the remaining units. Any that aren't paid for go back on sale.
   if (stock.available <= 0) return <span class="low">{t('Reserved for now')}</span>
 
   return stock.available <= lowStockThreshold ? <LowStock count={stock.available} /> : null
+}
+
+/** Nothing is on sale before the store opens, so the later of the two times counts. */
+function describeLaunch(opens: string): string {
+  const storeOpens = storeState.value === 'soon' ? storefrontInfo.value.opens : null
+  const opensAt = new Date(Math.max(Date.parse(opens), Date.parse(storeOpens ?? opens)))
+  const { date, time } = formatLaunchTime(opensAt, 'short')
+
+  // A narrow tile breaks the line before the time, not within it.
+  return t('On sale {date}, {time}', { date, time: time.replaceAll(' ', '\u00a0') })
 }
 
 /** The line above "Add to cart". */

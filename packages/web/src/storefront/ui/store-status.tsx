@@ -1,7 +1,8 @@
 import { dayMs } from '@bazaar/contract/util/days'
 import { formatCountdown } from '../../shared/format.ts'
-import { dateLocale, t } from '../../shared/i18n.ts'
+import { t } from '../../shared/i18n.ts'
 import { isUpcoming, storefrontInfo, storeState, storeTime } from '../state/store-info.ts'
+import { formatLaunchTime } from './launch-time.ts'
 
 /** Says why the store takes no orders right now. An open store shows nothing. */
 export function StoreStatus() {
@@ -31,12 +32,7 @@ export function ProductLaunch({ opens }: { opens: string | null }) {
 
 function LaunchCountdown({ opensAt, isProduct = false }: { opensAt: Date; isProduct?: boolean }) {
   const now = storeTime.value
-
-  // The server doesn't know the visitor's time zone.
-  const timeZone = now === null ? 'UTC' : undefined
-  const date = opensAt.toLocaleDateString(dateLocale, { day: 'numeric', month: 'long', timeZone })
-  const timeFormat = { hour: 'numeric', minute: '2-digit', timeZoneName: 'short', timeZone } as const
-  const time = opensAt.toLocaleTimeString(dateLocale, timeFormat)
+  const { date, time } = formatLaunchTime(opensAt, 'long')
   const soon = isProduct ? t('Coming soon') : t('Opening soon')
 
   return (
