@@ -92,4 +92,14 @@ t.test('a tile gives its launch time, and keeps its size until after the launch'
   t.equal(await readLaunch(rendered), 'On sale Oct 2, 9:00 AM UTC', 'the store opens later')
 })
 
+t.test('a page isn’t shown until its last tile has been parsed', async t => {
+  const page = await open(t, '/', { javaScriptEnabled: false })
+  const html = await readHome()
+  const body = html.slice(0, html.lastIndexOf('<h2'))
+  await page.route(`${cluster.url}/`, route => route.fulfill({ contentType: 'text/html', body }))
+  await page.reload()
+
+  t.strictSame(await measure(page, 'h1'), ['0 × 0'])
+})
+
 t.test('the browsers logged no errors', async t => t.strictSame(browserErrors, []))
