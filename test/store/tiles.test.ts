@@ -82,9 +82,9 @@ t.test('a tile gives its launch time, and keeps its size until after the launch'
 
   // A poll would set the page's clock back to the server's.
   await page.route(/store\/stock/, route => route.abort())
-  await page.reload()
+  await page.goto(`${cluster.url}/?lang=en`)
   await page.clock.setFixedTime('2099-10-01T00:00Z')
-  await page.locator('.launch').getByText('Nur noch 1 verfügbar').waitFor()
+  await page.locator('.launch').getByText('Only 1 left').waitFor()
   t.strictSame(await measure(page, '.launch'), sizes)
 
   await setStore({ opens: '2099-10-02T09:00Z' })
