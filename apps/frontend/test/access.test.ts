@@ -553,10 +553,9 @@ tap.test('an event stream closes when its token is removed, and other streams st
   const { app, cluster, tokenHeaders } = await setUpShopWithTokens(t, {})
   const url = await app.listen({ port: 0, host: '127.0.0.1' })
   const oldToken = await addToken(cluster.dataDirectory, 'leaving', ['orders'])
-  const renewed = await rotateToken(cluster.dataDirectory, 'leaving', 1)
-  const streams = await Promise.all(
-    ['?orders', ''].flatMap(query =>
-      [oldToken, renewed].map(async token => {
+  const openStreams = (token: string) =>
+    Promise.all(
+      ['?orders', ''].map(async query => {
         const { body } = await fetch(`${url}/events${query}`, { headers: { authorization: `Bearer ${token}` } })
         const stream = { isOpen: true }
         const markClosed = () => {
@@ -566,12 +565,15 @@ tap.test('an event stream closes when its token is removed, and other streams st
         body?.pipeTo(new WritableStream()).then(markClosed, markClosed)
         return stream
       }),
-    ),
-  )
+    )
+
+  // The old token's streams open first, because a busy machine may need longer than its grace period.
+  const streams = await openStreams(oldToken)
+  streams.push(...(await openStreams(await rotateToken(cluster.dataDirectory, 'leaving', 1))))
 
   const anonymous = await fetch(`${url}/events`)
   const getOpenStates = () => streams.map(({ isOpen }) => isOpen)
-  await waitFor("the old token's streams to close", () => getOpenStates().join() === 'false,true,false,true')
+  await waitFor("the old token's streams to close", () => getOpenStates().join() === 'false,false,true,true')
 
   await removeToken(cluster.dataDirectory, 'leaving')
   await waitFor("the new token's streams to close", () => !getOpenStates().includes(true))
