@@ -71,14 +71,14 @@ t.test('25 drafts get a launch time and become active in ten clicks, and none ca
   await page.getByText('25 products updated.').waitFor()
   t.equal(await page.evaluate('window.clicks'), 6, 'and two to choose the status')
 
-  const change = { opens: '2099-05-01T09:00:00.000Z', isDraft: false }
+  const change = { opens: '2099-05-01T17:00:00.000Z', isDraft: false }
   t.strictSame((await request).postDataJSON().listings[0], { id: 'vase-0', ...change }, 'both are one write')
   for (const name of names) {
     t.hasStrict(await getListing(name), change)
     t.hasStrict((await tryCheckout(shop, { lines: [{ name, quantity: 1 }] })).error, { cause: 'before-launch', name })
   }
   t.hasStrict(await getListing('plate'), { opens: null, version: 0 })
-  t.equal(await page.getByText(/^Launches May 1, 6:00\sPM$/).count(), 25)
+  t.equal(await page.getByText(/^Launches May 2, 2:00\sAM$/).count(), 25)
 })
 
 t.test('a time that is past or half typed saves nothing, and a launch time can be removed', async t => {
@@ -121,6 +121,37 @@ t.test("a colleague's edits stay, and the products that they combined are named"
   t.hasStrict(await getListing('cup-bare'), { category: 'Cups' })
   t.hasStrict(await getListing('cup-joined'), { id: 'set', category: null })
   await page.unrouteAll({ behavior: 'wait' })
+})
+
+t.test('a product that a colleague has regrouped is neither archived nor still selected', async t => {
+  await putListings([withSizes('bowl', ['bowl-s', 'bowl-l'])])
+  await addSkus(['bowl-s', 'bowl-l', 'lid'])
+  await search('bowl')
+  await page.getByLabel('Select bowl', { exact: true }).check()
+
+  // The page learns of the change only after the click.
+  const { promise: clicked, resolve } = Promise.withResolvers<void>()
+  await page.route('**/listings?custom=*', route => clicked.then(() => route.continue()))
+  await putListings([withSizes('bowl', ['bowl-s', 'lid'])])
+  await click('Archive selected')
+  resolve()
+
+  await page.locator('.bulk-failures').getByText('Someone else changed this').waitFor()
+  t.equal((await shop.requestOrThrow('GET', '/products?name=bowl-s&name=bowl-l&name=lid')).length, 3)
+  t.equal(await page.getByRole('button', { name: 'Archive selected' }).isDisabled(), true)
+  await page.unrouteAll({ behavior: 'wait' })
+})
+
+t.test('a product that the search no longer finds is no longer selected', async t => {
+  for (const name of ['jug-1', 'jug-2'])
+    await shop.requestOrThrow('PUT', `/products/${name}`, { title: `Teal ${name}`, price: 40 })
+  await search('teal')
+  await page.getByLabel('Select Teal jug-2').waitFor()
+  await page.getByLabel('Select all').click()
+  await page.getByText('2 selected').waitFor()
+
+  await shop.requestOrThrow('PUT', '/products/jug-2', { title: 'Green jug', price: 40 })
+  await t.resolves(page.getByText('1 selected').waitFor())
 })
 
 t.test('the keyboard archives every variant of a product that the search found by one, with Undo', async t => {

@@ -54,6 +54,12 @@ t.test('the Register shows sold-out products last, and moves them only when a sa
   await waitForSoldOut('Vase-B')
   t.equal(await readOrder(), 'BCDEA', 'before the first item')
 
+  await page.getByRole('button', { name: 'Add Vase-E' }).click()
+  const takeBack = page.getByRole('button', { name: 'Decrease quantity of Vase-E' })
+  await takeBack.click()
+  await takeBack.waitFor({ state: 'detached' })
+  t.equal(await readOrder(), 'BCDEA', 'after a tap that was taken back')
+
   await page.getByRole('button', { name: 'Add Vase-D' }).click()
   await sell('Vase-C', 1)
   await waitForSoldOut('Vase-C')

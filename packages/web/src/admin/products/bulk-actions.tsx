@@ -3,6 +3,7 @@ import { requestConcurrently } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
 import { useAction } from '../../shared/ui/hooks.ts'
 import { restoreSku } from '../state/listing-state.ts'
+import { products } from '../state/shop-state.ts'
 import { Button } from '../ui/button.tsx'
 import { showToast } from '../ui/toast-state.ts'
 import { archiveProducts, type Failures } from './bulk-changes.ts'
@@ -34,7 +35,12 @@ export function BulkActions({ found, selection }: { found: readonly ProductGroup
     if (failed.size === 0) selectAllRef.current?.focus()
     if (failed.size === count) return
 
-    const onUndo = () => requestConcurrently(archived, restoreSku)
+    // Restoring what someone else already has would undo their price.
+    const onUndo = () =>
+      requestConcurrently(
+        archived.filter(({ name }) => !products.peek().has(name)),
+        restoreSku,
+      )
     showToast(t('{count} products archived.', { count: count - failed.size }), { onUndo })
   }
 

@@ -9,7 +9,8 @@ import {
   requestWithRetry,
 } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
-import { archiveSku, fetchListingBySku, loadListings } from '../state/listing-state.ts'
+import { archiveSku, fetchListingBySku, listingsBySku, loadListings } from '../state/listing-state.ts'
+import { getRowId } from './bulk-selection.ts'
 import type { ProductGroup } from './store-order.ts'
 
 export type BulkChange = Pick<ListingChange, 'isDraft' | 'opens' | 'category'>
@@ -87,7 +88,16 @@ export async function archiveProducts(
 ): Promise<{ archived: Product[]; failures: Failures }> {
   const run = new BulkRun()
   const archived: Product[] = []
-  const targets = groups.flatMap(group => group.skus.map(sku => ({ group, sku })))
+
+  // The page's listings may be a minute old, and a product's variants may have changed since.
+  await run.attempt(groups, loadListings)
+  for (const group of groups) {
+    const latest = { key: group.key, listing: listingsBySku.peek().get(group.key) }
+    if (getRowId(latest) !== getRowId(group)) run.failures.set(group, createRegroupedError())
+  }
+
+  const unchanged = groups.filter(group => !run.failures.has(group))
+  const targets = unchanged.flatMap(group => group.skus.map(sku => ({ group, sku })))
 
   await requestConcurrently(targets, ({ group, sku }) =>
     run.attempt([group], async () => {

@@ -1,18 +1,14 @@
 import { maxListingLabelLength } from '@bazaar/contract/store/listing-rules'
-import { getTimeZoneName } from '@bazaar/contract/util/days'
 import { useState } from 'preact/hooks'
-import { serverNow } from '../../shared/clock.ts'
 import { t } from '../../shared/i18n.ts'
 import { listingCategories } from '../state/listing-state.ts'
-import { shopTimeZone } from '../state/shop-state.ts'
 import { Button } from '../ui/button.tsx'
 import { Dialog, DialogActions } from '../ui/dialog.tsx'
 import { Field, TextField } from '../ui/fields.tsx'
 import { Checkbox, Form } from '../ui/form.tsx'
-import { incompleteTime } from '../ui/launch-time.ts'
+import { checkLaunchTime } from '../ui/launch-time.ts'
 import { LaunchTimeField } from '../ui/launch-time-field.tsx'
 import { showToast } from '../ui/toast-state.ts'
-import { parseWallTime } from '../ui/wall-time.ts'
 import { type BulkChange, changeProducts, type Failures } from './bulk-changes.ts'
 import { FailureAlert } from './bulk-failure-alert.tsx'
 import type { ProductSelection } from './bulk-selection.ts'
@@ -32,7 +28,7 @@ export function EditDialog({ selection, onClose }: { selection: ProductSelection
   const [isSaving, setSaving] = useState(false)
   const { groups } = selection
   const count = groups.length
-  const timeZone = getTimeZoneName(shopTimeZone.value)
+  const { timeZone } = Intl.DateTimeFormat().resolvedOptions()
 
   const set = (changes: Partial<EditForm>) => {
     setForm(current => ({ ...current, ...changes }))
@@ -41,11 +37,10 @@ export function EditDialog({ selection, onClose }: { selection: ProductSelection
 
   const save = async () => {
     const hasTime = form.launchTime !== '' && !form.clearsLaunchTime
-    const opensMs = hasTime ? parseWallTime(form.launchTime, timeZone) : null
-    const error = hasTime ? checkTime(form.launchTime, opensMs) : undefined
+    const error = hasTime ? checkLaunchTime(form.launchTime) : undefined
     if (error !== undefined) return setTimeError(error)
 
-    const change = toChange(form, opensMs)
+    const change = toChange(form)
     if (Object.keys(change).length === 0) return onClose()
 
     setFailures(new Map())
@@ -121,16 +116,10 @@ const CategoryFields = ({ form, set }: FieldsProps) => (
   </>
 )
 
-function checkTime(text: string, opensMs: number | null): string | undefined {
-  if (text === incompleteTime) return t('Enter both a date and a time, or leave this empty.')
-  if (opensMs === null) return t('This time doesn’t exist in your shop’s time zone. Choose another.')
-  return opensMs > serverNow.peek() ? undefined : t('Choose a time in the future, or leave this empty.')
-}
-
-function toChange({ clearsLaunchTime, status, category, newName }: EditForm, opensMs: number | null): BulkChange {
+function toChange({ launchTime, clearsLaunchTime, status, category, newName }: EditForm): BulkChange {
   const change: BulkChange = {}
   if (clearsLaunchTime) change.opens = null
-  if (opensMs !== null) change.opens = new Date(opensMs).toISOString()
+  else if (launchTime !== '') change.opens = new Date(launchTime).toISOString()
   if (status !== unchanged) change.isDraft = status === 'draft'
   if (category !== unchanged) change.category = (category === newCategory ? newName.trim() : category) || null
   return change

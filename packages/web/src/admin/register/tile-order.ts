@@ -2,7 +2,7 @@ import type { Product } from '@bazaar/contract'
 import { useLayoutEffect, useState } from 'preact/hooks'
 import { areProductsLoaded, products } from '../state/shop-state.ts'
 import { getAvailableUnits } from './available-stock.ts'
-import { registerCart } from './cart.ts'
+import { endedSaleCount } from './cart.ts'
 
 const findSoldOutNames = (): ReadonlySet<string> =>
   new Set([...products.value.keys()].filter(name => getAvailableUnits(name) === 0))
@@ -13,12 +13,7 @@ const findSoldOutNames = (): ReadonlySet<string> =>
  */
 export function useSoldOutLast(matches: readonly Product[]): readonly Product[] {
   const [soldOutNames, setSoldOutNames] = useState(findSoldOutNames)
-  const isCartEmpty = registerCart.value.size === 0
-
-  useLayoutEffect(() => setSoldOutNames(findSoldOutNames()), [areProductsLoaded.value])
-  useLayoutEffect(() => {
-    if (isCartEmpty) setSoldOutNames(findSoldOutNames())
-  }, [isCartEmpty])
+  useLayoutEffect(() => setSoldOutNames(findSoldOutNames()), [areProductsLoaded.value, endedSaleCount.value])
 
   const isLast = ({ name }: Product) => soldOutNames.has(name)
   return [...matches.filter(product => !isLast(product)), ...matches.filter(isLast)]
