@@ -374,3 +374,31 @@ t.test('with an empty stock cell, a new SKU gets the starting quantity and an ex
     t.throws(() => readProducts(file), /row 2: the quantity is missing/, 'a shop still refuses to start from it')
   }
 })
+
+t.test('a parent row without stock is skipped, unlike a variant or an ordinary product', async t => {
+  for (const title of ['Hoodie', 'Hoodie S', '']) {
+    const rows = ['MUG,Mug,,12,', 'HD,Hoodie,,30,', `HD-S,${title},S,30,2`, `HD-M,${title.replace('S', 'M')},M,30,`]
+    const { products, notes, errors } = await read(['sku,name,size,price,stock', ...rows].join('\n'))
+
+    t.strictSame(errors, ['row 3: the quantity is missing'])
+    t.strictSame(
+      products.map(({ name }) => name),
+      ['MUG', 'HD-S', 'HD-M'],
+    )
+    t.equal(notes[0], 'no quantity in the file: "MUG", "HD-M"')
+  }
+
+  const { errors } = await read('sku,name,size,price,stock\nA,Hoodie,S,30,2\nB,Mug,,12,\nC,Hoodie,,30,')
+  t.strictSame(errors, ['row 4: the quantity is missing'])
+})
+
+t.test('a totals row without stock is skipped anywhere in the file', async t => {
+  const readWith = (label: string) => read(`Name,Price,Stock\nCup,30,1\nPlate,12,\n${label},\nJug,18,2`)
+
+  for (const row of ['Subtotal,42', 'Subtotal cups,30', 'Zwischensumme,42', 'TOTAL:,99', 'Kitchen total,42']) {
+    const { products, errors } = await readWith(row)
+    t.strictSame([products.length, errors], [3, ['row 4: the quantity is missing']], row)
+  }
+
+  for (const row of ['Total Recall,9', 'Summer hat,42']) t.strictSame((await readWith(row)).errors, [], row)
+})
