@@ -27,7 +27,7 @@ async function planSizes(rows: string[], shopListings: ShopListing[] = []) {
 const alphabetical = ['L', 'M', 'S', 'XL']
 const bySize = ['S', 'M', 'L', 'XL']
 
-const createTee = (values: string[]): ShopListing => ({
+const createTee = (values: string[], rowOrder = alphabetical): ShopListing => ({
   id: 'tee',
   title: 'Tee',
   description: '',
@@ -41,7 +41,7 @@ const createTee = (values: string[]): ShopListing => ({
   extraShipping: 0,
   taxCode: null,
   options: [{ name: 'Size', values }],
-  variants: alphabetical.map(size => ({ name: `T-${size}`, values: [size] })),
+  variants: rowOrder.map(size => ({ name: `T-${size}`, values: [size] })),
   images: [],
 })
 
@@ -68,6 +68,19 @@ for (const [format, write] of Object.entries(formats)) {
     const rows = write([...alphabetical, 'XS'])
     t.strictSame(await planSizes(rows, [createTee(bySize)]), [['XS', 'S', 'M', 'L', 'XL']])
     t.strictSame(await planSizes(rows, [createTee(alphabetical)]), [['L', 'M', 'S', 'XL', 'XS']])
+  })
+
+  t.test(`${format}: sizes stay sorted when an addition makes the file no longer alphabetical`, async t => {
+    const appended = [...alphabetical, '2XL']
+    const grown = [...bySize, '2XL']
+    t.strictSame(await planSizes(write(appended), [createTee(bySize)]), [grown])
+    t.strictSame(await planSizes(write(appended), [createTee(grown, appended)]), [])
+    t.strictSame(await planSizes(write(['XS', ...appended, '3XL']), [createTee(grown, appended)]), [
+      ['XS', 'S', 'M', 'L', 'XL', '2XL', '3XL'],
+    ])
+
+    const reordered = ['XL', 'L', 'M', 'S']
+    t.strictSame(await planSizes(write(reordered), [createTee(bySize)]), [reordered], 'a file can still reorder them')
   })
 }
 

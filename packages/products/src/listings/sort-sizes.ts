@@ -15,11 +15,21 @@ export function sortAlphabeticalSizes(
 
   return options.map(({ name, values }) => {
     const current = existing?.options.find(option => option.name === name)?.values ?? []
-    const shouldSort =
-      values.every(isClothingSize) && isSorted(values, alphabet.compare) && isSorted(current, compareOptionValues)
+    const isAlphabetical = isSorted(values, alphabet.compare) || (current.length > 1 && wasAlphabetical(values))
+    const shouldSort = values.every(isClothingSize) && isAlphabetical && isSorted(current, compareOptionValues)
 
     return { name, values: shouldSort ? values.toSorted(compareOptionValues) : values }
   })
+}
+
+/**
+ * Recognizes an alphabetical list that has gained sizes, such as "XS, L, M, S, 2XL": where it first leaves size order,
+ * it follows the alphabet. "XL, L, M, S" doesn't, so someone chose that order.
+ */
+function wasAlphabetical(values: readonly string[]): boolean {
+  const pairs = values.map((_, index) => values.slice(index, index + 2))
+  const firstMisplaced = pairs.find(pair => !isSorted(pair, compareOptionValues)) ?? []
+  return isSorted(firstMisplaced, alphabet.compare)
 }
 
 function isSorted(values: readonly string[], compare: (a: string, b: string) => number): boolean {
