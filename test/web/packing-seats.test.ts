@@ -17,7 +17,7 @@ await store.up('--replicas', '1')
 await openStore(store, { mail: mailServer.account })
 await store.requestOrThrow('PUT', '/products/MUG', { title: 'Mug', price: 30, quantity: 5 })
 await store.requestOrThrow('PUT', '/products/SEAT', { title: 'Workshop seat', price: 65, quantity: 6 })
-await store.requestOrThrow('POST', '/listings', {
+const seat = await store.requestOrThrow('POST', '/listings', {
   title: 'Workshop seat',
   delivery: 'none',
   variants: [{ name: 'SEAT', values: [] }],
@@ -57,6 +57,33 @@ t.test('the packer checks off only the mug', async t => {
   t.match(await page.getByRole('listitem').filter({ hasText: 'Workshop seat' }).textContent(), 'Needs no shipping')
   t.equal(await page.getByRole('checkbox').count(), 1)
   t.strictSame(await findAccessibilityViolations(page), [])
+})
+
+const changeSeat = (change: object) =>
+  store.requestOrThrow('PUT', '/listings', { listings: [{ id: seat.id, ...change }] })
+
+t.test('an open tab follows a change of the listing', async t => {
+  await changeSeat({ delivery: 'ship' })
+  await page.getByRole('button', { name: '2 items to check off' }).waitFor()
+  t.equal(await page.getByText('Needs no shipping').count(), 0)
+
+  await changeSeat({ delivery: 'none' })
+  await page.getByRole('button', { name: '1 item to check off' }).waitFor()
+})
+
+t.test('a seat needs no shipping as a draft or archived either', async t => {
+  for (const hideSeat of [
+    () => changeSeat({ isDraft: true }),
+    () => store.requestOrThrow('DELETE', '/products/SEAT'),
+  ]) {
+    await hideSeat()
+    await page.reload()
+    await page.getByRole('button', { name: /to check off/ }).waitFor()
+    t.equal(await page.getByRole('checkbox').count(), 1)
+
+    const { text } = await store.requestOrThrow('GET', `/orders/${number}/emails/shipped`)
+    t.notMatch(text, 'Workshop seat')
+  }
 })
 
 t.test('with only the seat left, the order stays in Ship, and closes without a question about tracking', async t => {

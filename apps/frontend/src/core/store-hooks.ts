@@ -16,6 +16,7 @@ export interface StoreHooks {
   findBuyer?(number: number): Promise<BuyerRecord | null>
   /** The listings' tax codes, by SKU. */
   readTaxCodes?(): Promise<ReadonlyMap<string, string>>
+  readSkusWithoutShipping?(): Promise<readonly string[]>
   /** Runs `markAsPaid` for staff, and closes the order's checkout if that succeeds. */
   withManualPayment?<Result>(number: number, markAsPaid: () => Promise<Result>): Promise<Result>
   /** Tests the Stripe API key for someone who looks at the alerts. */

@@ -31,6 +31,7 @@ export class ListingIndex {
   /** True if two SKUs want the same id. Which one gets it depends on the order of all listings. */
   #hasContestedId = false
   #sortedById: StoredListing[] | null = null
+  #skusWithoutShipping: ReadonlySet<string> | null = null
   /** An older store's groups that have yet to be saved. */
   readonly titleGroups: readonly StoredListing[] = []
 
@@ -74,6 +75,7 @@ export class ListingIndex {
     for (const { name } of record.variants) this.#reserveImplicitId(name)
 
     this.#sortedById = null
+    this.#skusWithoutShipping = null
     return !this.#hasContestedId
   }
 
@@ -113,6 +115,15 @@ export class ListingIndex {
   get sortedById(): readonly StoredListing[] {
     this.#sortedById ??= [...this.#byId.values()].sort((a, b) => (a.id < b.id ? -1 : 1))
     return this.#sortedById
+  }
+
+  get skusWithoutShipping(): ReadonlySet<string> {
+    this.#skusWithoutShipping ??= new Set(
+      this.listSaved()
+        .filter(({ delivery }) => delivery === 'none')
+        .flatMap(({ variants }) => variants.map(({ name }) => name)),
+    )
+    return this.#skusWithoutShipping
   }
 
   /** Whether a listing keeps all of its SKUs, takes none from a saved listing, and takes no other product's id. */

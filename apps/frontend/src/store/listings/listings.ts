@@ -237,6 +237,18 @@ export class Listings {
     return new Map(entries)
   }
 
+  /** Includes drafts and inactive SKUs. @throws BazaarError `NO_QUORUM` */
+  async readSkusWithoutShipping(): Promise<string[]> {
+    await this.#deps.shared.waitUntilLoaded()
+    return [...this.directory.index.skusWithoutShipping]
+  }
+
+  /** An unknown SKU ships. @throws BazaarError `NO_QUORUM` until the records are loaded */
+  needsShipping(sku: string): boolean {
+    this.#assertRecordsLoaded()
+    return !this.directory.index.skusWithoutShipping.has(normalizeProductName(sku))
+  }
+
   /** Includes drafts. @throws BazaarError `NO_QUORUM` until the records are loaded */
   listSaved(): readonly StoredListing[] {
     this.#assertRecordsLoaded()

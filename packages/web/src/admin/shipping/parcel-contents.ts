@@ -1,22 +1,41 @@
 /** Tells what goes into an order's parcel from what needs no shipping, such as a workshop seat. */
 import type { OrderWithBuyer } from '@bazaar/contract'
-import { catchApiError } from '../../shared/api.ts'
+import { signal } from '@preact/signals'
+import { apiPoll } from '../../shared/api.ts'
 import { getUnreturnedLines, type UnreturnedLine } from '../orders/order-helpers.ts'
-import { customListings, listingsBySku, loadListings } from '../state/listing-state.ts'
-import { isSignedIn } from '../state/shop-state.ts'
+import { reloadOnChange } from '../state/changes.ts'
+import { userCan } from '../state/shop-state.ts'
+
+const minReloadIntervalMs = 4000
+
+const skusWithoutShipping = signal<ReadonlySet<string>>(new Set())
 
 /** Goes by the SKU's current listing. An unknown SKU ships. */
-export const needsShipping = (sku: string): boolean => listingsBySku.value.get(sku)?.delivery !== 'none'
+export const needsShipping = (sku: string): boolean => !skusWithoutShipping.value.has(sku)
 
 export const getParcelLines = (order: OrderWithBuyer): UnreturnedLine[] =>
   getUnreturnedLines(order).filter(({ name }) => needsShipping(name))
 
 export const hasParcel = (order: OrderWithBuyer): boolean => getParcelLines(order).length > 0
 
-/** A large catalog is slow to load, so this waits for the listings only if there are no earlier ones to go by. */
-export async function refreshListings(): Promise<void> {
-  if (!isSignedIn.peek()) return
+let startedLoads = 0
+let latestAppliedLoad = 0
 
-  if (customListings.peek() === null) await loadListings()
-  else void catchApiError(loadListings)
+export async function loadSkusWithoutShipping(): Promise<void> {
+  if (!userCan('orders')) return
+
+  const load = ++startedLoads
+  const { skusWithoutShipping: skus } = (await apiPoll('/page/order-counts')).data
+
+  // Neither a slow response nor one from an older release may replace what is known.
+  if (load < latestAppliedLoad || skus === undefined) return
+  latestAppliedLoad = load
+
+  const known = skusWithoutShipping.peek()
+  const isUnchanged = skus.length === known.size && skus.every(sku => known.has(sku))
+  if (!isUnchanged) skusWithoutShipping.value = new Set(skus)
 }
+
+/** Keeps `needsShipping` current until the returned function is called. */
+export const followSkusWithoutShipping = (): (() => void) =>
+  reloadOnChange(minReloadIntervalMs, loadSkusWithoutShipping)
