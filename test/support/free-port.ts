@@ -1,20 +1,24 @@
+import { randomInt } from 'node:crypto'
 import { once } from 'node:events'
 import { createServer } from 'node:net'
 
-/** The system may offer a port again before the caller has started to listen on it. */
+/** A port stays unused until the caller listens on it, so it could be drawn again. */
 const returnedPorts = new Set<number>()
 
-/** Returns a loopback port that is currently unused. */
+/** Returns an unused loopback port. It's below those that the system hands out, as it does for `--port 0`. */
 export async function findFreePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1')
-  await once(server, 'listening')
-  const { port } = server.address() as { port: number }
-
-  server.close()
-  await once(server, 'close')
-
+  const port = randomInt(15_000, 32_000)
   if (returnedPorts.has(port)) return findFreePort()
-
   returnedPorts.add(port)
+
+  const server = createServer().listen(port, '127.0.0.1')
+  try {
+    await once(server, 'listening')
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'EADDRINUSE') return findFreePort()
+    throw error
+  }
+
+  await once(server.close(), 'close')
   return port
 }
