@@ -1,6 +1,6 @@
 import type { ClusterStatus } from '@bazaar/client'
 import type { Alert, BazaarError } from '@bazaar/contract'
-import { isPostgresBacked } from '../cluster/monitor.ts'
+import { isPostgresBacked } from '@bazaar/contract'
 import { Onsets } from './onsets.ts'
 
 /** How long an outage lasts before it has an alert. A restart or a leader election takes a few seconds at most. */

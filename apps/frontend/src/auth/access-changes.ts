@@ -1,6 +1,6 @@
 import { BazaarError } from '@bazaar/contract'
 import { isMultiServerDirectory } from '@bazaar/data-directory'
-import type { RecordStore } from '../records/record-store.ts'
+import { isDatabaseLocation, type RecordStore } from '../records/record-store.ts'
 import type { AccessControl, Freshness } from './access-control.ts'
 import type { AccessSync, CredentialKind } from './access-sync.ts'
 
@@ -98,7 +98,7 @@ export class AccessChanges {
     if (purpose === 'renewal') return this.#isMultiServer
 
     // Before the records are loaded, a server doesn't know whether it has its database to itself.
-    const isAloneOnDatabase = location?.startsWith('database') === true
+    const isAloneOnDatabase = isDatabaseLocation(location)
     return this.#isMultiServer && !isAloneOnDatabase
   }
 }

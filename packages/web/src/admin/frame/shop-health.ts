@@ -1,4 +1,5 @@
 import type { Cluster } from '@bazaar/contract'
+import { isPostgresBacked } from '@bazaar/contract/api/status'
 import { computed } from '@preact/signals'
 import { isServerUnresponsive } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
@@ -29,8 +30,7 @@ function describeClusterHealth({ leader, replicas, catalogs }: Cluster): ShopHea
   const liveReplicas = replicas.filter(replica => replica.role !== 'down')
   const downCount = replicas.length - liveReplicas.length
   // With PostgreSQL, one replica is enough.
-  const isInDatabase = liveReplicas.some(({ confirmed }) => confirmed !== undefined)
-  const hasTooFewReplicas = !isInDatabase && downCount * 2 >= replicas.length
+  const hasTooFewReplicas = !isPostgresBacked(liveReplicas) && downCount * 2 >= replicas.length
 
   const problem = liveReplicas.find(replica => replica.trouble !== undefined)?.trouble
   if (leader === null && problem !== undefined) {

@@ -1,5 +1,5 @@
 import type { Cluster } from '@bazaar/contract'
-import { remoteLeaderName } from '@bazaar/contract/api/status'
+import { isPostgresBacked, remoteLeaderName } from '@bazaar/contract/api/status'
 import { useEffect } from 'preact/hooks'
 import { t } from '../../../shared/i18n.ts'
 import { TimeZoneButton } from '../../frame/clock-banner.tsx'
@@ -106,7 +106,7 @@ function describeCluster({ leader, replicas, catalogs }: Cluster, canRunLoadTest
 
   const downNames = replicas.filter(({ role }) => role === 'down').map(({ name }) => name)
   const running = replicas.filter(replica => replica.role !== 'down')
-  const isInDatabase = running.some(({ confirmed }) => confirmed !== undefined)
+  const isInDatabase = isPostgresBacked(running)
   const databaseError = running.find(({ trouble }) => trouble !== undefined)?.trouble
   if (leader === null && databaseError !== undefined) {
     return { title: t('The database is unavailable. Orders are waiting.'), subtitle: databaseError }
