@@ -37,7 +37,8 @@ function isInstallInCheckout() {
 }
 
 async function buildPackage() {
-  if (existsSync('.bazaar/installed')) runLauncher('setup')
+  // The launcher looks after a checkout that it or `pnpm install` has set up.
+  if (existsSync('.bazaar/installed') || existsSync('tools/node/node_modules')) runLauncher('setup')
   else installBuildDependencies()
 
   for (const name of ['cli', 'client', 'lab']) rmSync(`packages/${name}/bundle`, { recursive: true, force: true })
