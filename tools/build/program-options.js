@@ -61,7 +61,7 @@ export const programOptions = {
   plugins: [requireBuiltins, quietStripeSdk, trimAwsSdk],
   banner: { js: commonJsShim },
   logLevel: 'warning',
-  // Keep lines short, because Node prints the whole offending line when a process crashes.
+  // Keep lines short, so that a stack trace is useful without a map, and a crash doesn't print a huge line.
   lineLimit: 160,
 }
 
