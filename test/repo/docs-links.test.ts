@@ -42,9 +42,13 @@ t.test('every relative link in the docs resolves', async t => {
   }
 })
 
-t.test('released links to sections that have moved still resolve', async t => {
+t.test('released links to sections that were moved or renamed still resolve', async t => {
   for (const anchor of ['run-several-servers', 'replace-a-server', 'run-on-kubernetes', 'what-has-been-tested']) {
     assertTargetExists(t, 'docs/operations/postgresql.md', anchor, anchor)
+  }
+
+  for (const anchor of ['from-09adacd8-or-earlier', 'from-44416a41-or-earlier']) {
+    assertTargetExists(t, 'docs/operations/older-releases.md', anchor, anchor)
   }
 })
 
