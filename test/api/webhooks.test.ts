@@ -150,12 +150,10 @@ await t.test('a client that polls gets each change once, page by page', async t 
     'the export includes data that was added after payment',
   )
 
-  const withPayments = { from: '2020-01-01', to: '2999-01-01', payments: '' }
-  t.notMatch(
-    JSON.stringify(await shop.getSalesReport(withPayments, { token })),
-    'A19',
-    'a read-only token does not see it',
-  )
+  const withPayments = { from: '2020-01-01', to: '2999-01-01', payments: true }
+  const report = await shop.getSalesReport(withPayments, { token })
+  t.hasStrict(report.payments, [{ order: number }])
+  t.notMatch(JSON.stringify(report), 'A19', 'a read-only token does not see it')
 
   t.equal((await fetch(`${cluster.url}/events?orders`, { headers: { accept: 'application/json' } })).status, 401)
 
