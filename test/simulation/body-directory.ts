@@ -44,7 +44,7 @@ export async function openSimulatedBodyDirectory(directory: string, options: Dis
     async write(id, bytes) {
       writeCount++
       const partialPath = join(directory, `${id}.${writeCount}${partialSuffix}`)
-      await disk.create(partialPath, bytes.toString('hex'))
+      await disk.create(partialPath, bytes.toString('hex'), 0o600)
       await disk.rename(partialPath, join(directory, id))
     },
 

@@ -1,5 +1,11 @@
 import { dirname, join } from 'node:path'
-import { LineCursor, type OrderQuery, type OrderQueryResult, type SalesReportPage } from '@bazaar/contract'
+import {
+  type Command,
+  LineCursor,
+  type OrderQuery,
+  type OrderQueryResult,
+  type SalesReportPage,
+} from '@bazaar/contract'
 import { DurableJSONFile } from '@bazaar/service'
 import { readSales } from '../../apps/order/src/domain/queries/sales-reader.ts'
 import { StockHistoryReader } from '../../apps/order/src/domain/queries/stock-history-reader.ts'

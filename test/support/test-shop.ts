@@ -264,7 +264,7 @@ export class TestShop {
     return alerts.filter(({ kind }) => kind !== 'backup-missing')
   }
 
-  refund(number: number, body: { total: number; cancel?: boolean }, headers?: RequestHeaders) {
+  refund(number: number, body, headers?: RequestHeaders) {
     return this.request('POST', `/orders/${number}/refund`, body, headers)
   }
 

@@ -28,7 +28,7 @@ function createDeps(unknownPattern = /ifCorrections|tracking|abandoned|orderCoun
     },
   }
 
-  const replicas = new Map([['order-1', replica]]) as unknown as ReplicaClients
+  const replicas = new Map([['order-1', replica]]) as unknown as ReplicaClients<'execute' | 'query' | 'status'>
   return { replicas, leader: new LeaderTracker(replicas, systemClock), clock: systemClock }
 }
 

@@ -527,7 +527,7 @@ t.test("an edit matches a SKU, then the order's own titles, and then the catalog
     run({ type: 'change', key: `${number} ${name} ${quantity}`, number, change: { lines: [{ name, quantity }] } })
 
   await run(rename('Old', 'Mug'), rename('Tux', 'Fox'))
-  await run({ ...cart('a', ['2 Mug', '1 Tux']), hold: 60 })
+  await run(cart('a', ['2 Mug', '1 Tux'], 60))
   await run(rename('Old', 'Cup'), rename('New', 'Mug'))
   t.strictSame(await edit(1, 'Mug', 1), ['1 held Old Tux'])
   t.strictSame(await edit(1, 'Fox', 2), ['1 held Old Tux Fox'])
@@ -535,7 +535,7 @@ t.test("an edit matches a SKU, then the order's own titles, and then the catalog
   t.strictSame(await edit(1, 'Mug', 3), ['1 held Tux Fox New'])
 
   await run(rename('Tux', 'Cup'))
-  await run({ ...cart('b', ['1 Old', '1 Tux']), hold: 60 })
+  await run(cart('b', ['1 Old', '1 Tux'], 60))
   t.strictSame(await edit(2, 'Cup', 2), ['INVALID'])
 })
 

@@ -15,6 +15,7 @@ export class MemoryLog implements ReplicatedLog {
   isWritable = true
   maxSupportedFormat = newestFormat
   readonly assumedFormats = {}
+  readonly duties = []
   appliedIndex = 0
   readonly knownCommitIndex = 0
   /** Commits and barriers wait while this is true. */

@@ -178,7 +178,7 @@ const refundRoute = 'POST /orders/1/refund'
 const moneyOnly = { quantities: new Map(), restock: true, amount: 5, reason: '' }
 
 /** Submits a refund and returns its writes. The shop responds with `states`, and then with the unchanged order. */
-async function listWrites(order: OrderDetails, input: Partial<typeof moneyOnly>, ...states: OrderDetails[]) {
+async function listWrites(order: OrderDetails, input, ...states: OrderDetails[]) {
   const { requests } = mockApi(...[...states, ...Array(5).fill(order)].map(data => ({ data })))
   await submitRefund(order, { ...moneyOnly, ...input })
   return requests.filter(([route]) => !route.startsWith('GET'))

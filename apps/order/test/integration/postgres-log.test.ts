@@ -35,6 +35,7 @@ async function startMember(databaseUrl: string, dataDirectory: string, id: numbe
   const failures: Error[] = []
   const open = openPostgresLog({
     name: `order-${id}`,
+    id,
     replicaCount: 3,
     dataDirectory,
     databaseUrl,

@@ -60,7 +60,7 @@ export interface Cart {
   intentMetadata: Metadata
 }
 
-interface PaymentIntent extends StripeObject {
+export interface PaymentIntent extends StripeObject {
   latest_charge: string | null
 }
 
