@@ -1,4 +1,7 @@
 import dns from 'node:dns'
+import { once } from 'node:events'
+import { createServer, type RequestListener } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import type { Test } from 'tap'
 import { HttpConnection, type HttpResponse } from '../src/workload/http-connection.ts'
 
@@ -7,6 +10,17 @@ export function mockDns(t: Test, onLookup: (onFound: () => void) => void): void 
   const lookup = (_name: string, _options: object, onFound: (...result: unknown[]) => void) =>
     onLookup(() => onFound(null, [{ address: '127.0.0.1', family: 4 }]))
   t.intercept(dns, 'lookup', { value: lookup })
+}
+
+export async function serve(t: Test, handler: RequestListener): Promise<string> {
+  const server = createServer(handler).listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  t.teardown(() => {
+    server.closeAllConnections()
+    server.close()
+  })
+
+  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`
 }
 
 export function openConnection(t: Test, url: string, timeoutMs?: number): HttpConnection {

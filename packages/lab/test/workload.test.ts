@@ -1,12 +1,10 @@
 import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
-import { createServer as createHttpServer, type RequestListener } from 'node:http'
 import { type AddressInfo, createServer } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { formatErrorForTerminal, formatMs, progress } from '@bazaar/cli/terminal'
 import type { Order, Product } from '@bazaar/contract'
-import t, { type Test } from 'tap'
-import { assertShape } from '../../../test/support/assert-shape.ts'
+import t from 'tap'
 import { parseBenchOptions } from '../src/bench/bench-options.ts'
 import { measureNetworkLatency, openBenchmarkTarget } from '../src/bench/experiment/benchmark-target.ts'
 import {
@@ -24,7 +22,7 @@ import { createSeededRandom } from '../src/workload/seeded-random.ts'
 import { StallDetector } from '../src/workload/stall-detector.ts'
 import { LatencyRecorder, summarizeLatencies } from '../src/workload/statistics.ts'
 import { compareStock, computeExpectedStock, verifyOrders } from '../src/workload/verification.ts'
-import { mockDns, openConnection, send } from './connections.ts'
+import { mockDns, serve } from './connections.ts'
 import { defaultProducts, FakeShop } from './fake-shop.ts'
 
 const isCloseTo = (actual: number | null, expected: number, tolerance: number) =>
@@ -420,88 +418,6 @@ t.test('the DNS lookup is not part of the network round trip', async t => {
   const { count, p50 } = await measureNetworkLatency(`http://shop.test:${(server.address() as AddressInfo).port}`)
   t.strictSame([count, lookupCount], [9, 9])
   t.ok((p50 ?? 40) < 1, `p50 ${p50}`)
-})
-
-async function serve(t: Test, handler: RequestListener): Promise<string> {
-  const server = createHttpServer(handler).listen(0, '127.0.0.1')
-  await once(server, 'listening')
-  t.teardown(() => {
-    server.closeAllConnections()
-    server.close()
-  })
-
-  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`
-}
-
-t.test('a connection sends the request and reads the status, cache status, and body', async t => {
-  const url = await serve(t, async (request, response) => {
-    const { method, url, headers } = request
-    const body = await text(request)
-    const seen = JSON.stringify({ method, url, key: headers['idempotency-key'], type: headers['content-type'], body })
-    response.writeHead(201, { 'content-length': seen.length, 'Cache-Status': 'bazaar; hit' }).end(seen)
-  })
-
-  const request = { method: 'POST', path: '/orders', json: '{"a":1}', key: 'k-1' } as const
-  const connection = openConnection(t, `${url}/store`)
-  const response = await connection.send(request)
-  t.strictSame([response.status, response.cacheStatus], [201, 'bazaar; hit'])
-
-  const seen = { method: 'POST', url: '/store/orders', key: 'k-1', type: 'application/json', body: '{"a":1}' }
-  t.strictSame(JSON.parse(response.body), seen)
-})
-
-t.test('a broken connection reports why, and the next request reconnects', async t => {
-  let closed: Promise<unknown> | null = null
-  const url = await serve(t, (request, response) => {
-    if (request.url === '/reset') {
-      request.socket.destroy()
-    } else if (request.url === '/half') {
-      response.writeHead(200, { 'content-length': 9 }).write('x', () => response.destroy())
-    } else {
-      closed = once(request.socket, 'close')
-      response.end('fine', () => request.socket.end())
-    }
-  })
-
-  const connection = openConnection(t, url)
-  const message = 'GET /reset: other side closed'
-  assertShape(t, await send(connection, '/reset'), { name: 'ConnectionError', message })
-  assertShape(t, await send(connection, '/half'), { message: 'GET /half: other side closed' })
-  t.hasStrict(await send(connection, '/fine'), { status: 200, body: 'fine' })
-
-  await closed
-  t.hasStrict(await send(connection, '/fine'), { status: 200, body: 'fine' }, 'it reconnects after an idle close')
-
-  const closedServer = createServer().listen(0, '127.0.0.1')
-  await once(closedServer, 'listening')
-  const address = `127.0.0.1:${(closedServer.address() as AddressInfo).port}`
-  await once(closedServer.close(), 'close')
-  assertShape(t, await send(openConnection(t, `http://${address}`), '/'), {
-    message: `GET /: connect ECONNREFUSED ${address}`,
-  })
-})
-
-t.test('a response that never starts or never ends times out', async t => {
-  let isHealthy = false
-  const url = await serve(t, (request, response) => {
-    if (isHealthy) response.end('fine')
-    else if (request.url === '/half') response.writeHead(200, { 'content-length': 100 }).write('{"data":')
-
-    if (isHealthy || request.url !== '/trickle') return
-    const trickle = setInterval(() => response.write(' '), 20)
-    response.on('close', () => clearInterval(trickle))
-  })
-
-  const connection = openConnection(t, url, 100)
-  for (const path of ['/nothing', '/half', '/trickle']) {
-    assertShape(t, await send(connection, path), {
-      name: 'ConnectionError',
-      message: `GET ${path}: no response within 0.1 s`,
-    })
-  }
-
-  isHealthy = true
-  t.hasStrict(await send(connection, '/'), { status: 200, body: 'fine' })
 })
 
 t.test("the client throws the shop's errors and escapes product names", async t => {
