@@ -1,7 +1,8 @@
+import { randomUUID } from 'node:crypto'
 import { copyFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { encodeLogEvent, LineCursor, type LogEvent } from '@bazaar/contract'
+import { encodeLogEvent, LineCursor, type LogEvent, logFormats } from '@bazaar/contract'
 import { Ledger } from '../domain/state/ledger.ts'
 import { realDisk } from '../log/disk.ts'
 import { createLogEntry } from '../log/log-file.ts'
@@ -10,6 +11,10 @@ import { openReplicaFiles } from '../raft-log/recovery.ts'
 /**
  * `node preload.js --data DIR --orders N [--replicas 3]` quickly adds N orders to the logs of a stopped shop, for
  * benchmarks. Each order buys one unit, cycling through the products, which are restocked as needed.
+ *
+ * The entries are those of orders placed through the API right now, with the current time and a UUID as the idempotency
+ * key. Earlier times would come before the products were created. They would also let the keys expire, and a replica
+ * would then need less memory than in the worst case.
  */
 
 const entriesPerFlush = 20_000
@@ -56,10 +61,11 @@ async function appendOrders({ logFile, ledger }: Replica, orderCount: number): P
     const name = productNames[count % productNames.length] as string
     const { price, quantity } = ledger.product(name) as { price: number; quantity: number }
     const number = ledger.orderCount + 1
+    const at = ledger.format >= logFormats.timestamps ? Date.now() : undefined
 
     if (quantity < restockThreshold)
-      appendEvent({ type: 'stock', name, quantity: restockQuantity, key: `preload-stock-${number}` })
-    appendEvent({ type: 'buy', number, name, quantity: 1, price, key: `preload-${number}` })
+      appendEvent({ type: 'stock', name, quantity: restockQuantity, at, key: randomUUID() })
+    appendEvent({ type: 'buy', number, name, quantity: 1, price, at, key: randomUUID() })
     if (count % entriesPerFlush === 0) await logFile.flush()
   }
 

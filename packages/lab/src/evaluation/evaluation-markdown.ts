@@ -190,7 +190,7 @@ function renderLargeShop({ stored, restartMs, memory, disturbance }: NonNullable
 function renderInstructions({ command }: EvaluationResult): string[] {
   return [
     'This command runs all the benchmarks and writes this page. With the default options, allow about 25 minutes and ' +
-      '4 GB of free disk space. It fails on a wrong result, such as a lost order, but not on a slow one.',
+      '6 GB of free disk space. It fails on a wrong result, such as a lost order, but not on a slow one.',
     `\`\`\`sh\n${command}\n\`\`\``,
     "- A machine's speed drifts, so times can differ between runs by more than their intervals. Savings and speedups " +
       'are steadier, because they compare slices that ran back to back.\n' +

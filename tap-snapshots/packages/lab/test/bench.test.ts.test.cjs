@@ -200,7 +200,7 @@ In an idle shop with 10,000,000 orders, a replica restarts in 12.0 s and uses 22
 
 ## Repeat the measurements
 
-This command runs all the benchmarks and writes this page. With the default options, allow about 25 minutes and 4 GB of free disk space. It fails on a wrong result, such as a lost order, but not on a slow one.
+This command runs all the benchmarks and writes this page. With the default options, allow about 25 minutes and 6 GB of free disk space. It fails on a wrong result, such as a lost order, but not on a slow one.
 
 \`\`\`sh
 ./bin/bazaar bench --evaluation docs/internals/evaluation.md
