@@ -318,6 +318,36 @@ t.test('a usage error exits with status 2 and an explanation before anything is 
   await Promise.all(checks)
 })
 
+const credentialsWarning =
+  'bazaar: ignoring the username and password in --url; if the shop needs a token, set BAZAAR_TOKEN\n'
+
+t.test('bench warns that it ignores the credentials in a URL, and writes them nowhere', async t => {
+  const shop = await startShop(t)
+  const directory = createTempDirectory()
+  const files = ['json', 'csv', 'plot'].flatMap(flag => [`--${flag}`, join(directory, `${flag}.svg`)])
+  const url = shop.url.replace('//', '//alice:hunter%32@')
+
+  const { status, stdout, stderr } = await runBazaar(['bench', '--url', url, '--p', '0', '--iterations', '5', ...files])
+  t.strictSame([status, stderr], [0, credentialsWarning])
+  t.ok(stdout.includes(`\n${shop.url}, from clients on `))
+
+  const outputs = [stdout, ...readdirSync(directory).map(file => readFileSync(join(directory, file), 'utf8'))]
+  t.strictSame(
+    outputs.map(output => /alice|hunter/.test(output)),
+    [false, false, false, false],
+  )
+})
+
+t.test('a username or a password alone is neither sent nor quoted in an error', async t => {
+  const url = await serve(t, (request, response) => response.end(request.headers.authorization ?? 'anonymous'))
+  const stderr = `${credentialsWarning}bazaar: can't benchmark ${url}: GET /products returned 200 with "anonymous"\n`
+
+  for (const credentials of ['alice%40example.com', ':hunter2']) {
+    const result = await runBazaar(['bench', '--replacement', '--url', url.replace('//', `//${credentials}@`)])
+    t.strictSame(result, { status: 1, stdout: '', stderr }, credentials)
+  }
+})
+
 t.test("a URL that is unreachable or isn't a shop exits with status 1 and a message that names it", async t => {
   const websiteURL = await serve(t, (_, response) => response.end('<!doctype html>'))
   const closedURL = new URL(`http://127.0.0.1:${await findFreePort()}`)

@@ -23,6 +23,7 @@ export const benchCommand = defineCommand({
   run: async ({ args }) => {
     const options = parseBenchOptions(args, process.env)
     const { evaluationFile, plotFile } = options
+    if (args.url !== undefined) warnAboutCredentials(new URL(args.url))
 
     // The plotting packages are loaded first, so that a missing one is reported before the measurement starts.
     if (plotFile !== null) await loadPlotRenderer(plotFile)
@@ -34,6 +35,11 @@ export const benchCommand = defineCommand({
     process.exitCode = passed ? exitCodes.ok : exitCodes.failed
   },
 })
+
+function warnAboutCredentials({ username, password }: URL): void {
+  if (username === '' && password === '') return
+  console.error('bazaar: ignoring the username and password in --url; if the shop needs a token, set BAZAAR_TOKEN')
+}
 
 async function runSelectedBenchmark(args: BenchArguments, options: BenchOptions): Promise<LabReport> {
   const { seconds, preload } = options
