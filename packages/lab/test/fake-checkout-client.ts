@@ -15,13 +15,12 @@ import {
 import { toOrderDetails } from '../../../apps/frontend/src/orders/order-details.ts'
 import { CommandProcessor, type InternalCommand } from '../../../apps/order/src/domain/commands/command-processor.ts'
 import { Ledger } from '../../../apps/order/src/domain/state/ledger.ts'
-import type { CheckoutClient } from '../src/workload/checkout-client.ts'
 
 /** How far the clock advances with each request, so that reservations of a few seconds expire during a test. */
 const clockStepMs = 50
 
 /** Runs the shop's own rules without replicas, disks, or a network, and can simulate failed requests. */
-export class FakeCheckoutClient implements CheckoutClient {
+export class FakeCheckoutClient {
   readonly #lines: Buffer[] = []
   readonly #ledger = new Ledger(index => this.#lines[index - 1] as Buffer, 1)
   /** In the shop's time zone, it's already the next year. */
