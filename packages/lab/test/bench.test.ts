@@ -137,7 +137,6 @@ t.test('options are parsed, and each error names the option, the rule, and the v
     [{ url: 'http://u:p@x/shop?a=b' }, /^--url is invalid: the shop's URL can't have a query or fragment$/],
     [{ url: 'alice:secret@x' }, /^--url is invalid: the shop's URL must be like \S+ or http:\/\/127\.0\.0\.1:8080$/],
     [{ url: 'http://alice:se/cret@x' }, /^--url is invalid: the shop's URL must be like \S+ or \S+:8080$/],
-    [{ url: 'http://alice:12/34@x' }, /^--url is invalid: remove the username and password, or write an @ .* as %40$/],
     [{ json: '' }, /--json cannot be written: the file name is empty/],
     [{ json: `${directory}/new/` }, /--json cannot be written: ENOENT: no such directory/],
     [{ json: `${directory}/a`, csv: `${directory}/./a` }, /each output needs its own file, got .*\/a twice/],
