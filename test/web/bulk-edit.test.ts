@@ -142,6 +142,22 @@ t.test('a product that a colleague has regrouped is neither archived nor still s
   await page.unrouteAll({ behavior: 'wait' })
 })
 
+t.test('moving a SKU in the store order leaves it in the product that it has just joined', async t => {
+  await addSkus(['saucer', 'spoon'])
+  await search('')
+  await click('Reorder')
+  await page.getByRole('searchbox').fill('spoon')
+  await click('Move spoon to the top')
+
+  await putListings([withSizes('service', ['saucer', 'spoon'])])
+  const response = page.waitForResponse(/listings(\?name=spoon)?$/)
+  await click('Save')
+  await response
+
+  t.hasStrict(await getListing('spoon'), { id: 'service', position: 0 })
+  t.equal((await page.getByRole('alert').textContent()).trim(), 'Someone else changed this. Review it and try again.')
+})
+
 t.test('a product that the search no longer finds is no longer selected', async t => {
   for (const name of ['jug-1', 'jug-2'])
     await shop.requestOrThrow('PUT', `/products/${name}`, { title: `Teal ${name}`, price: 40 })

@@ -13,7 +13,7 @@ import { archiveSku, fetchListingBySku, listingsBySku, loadListings } from '../s
 import { getRowId } from './bulk-selection.ts'
 import type { ProductGroup } from './store-order.ts'
 
-export type BulkChange = Pick<ListingChange, 'isDraft' | 'opens' | 'category'>
+export type BulkChange = Pick<ListingChange, 'isDraft' | 'opens' | 'category' | 'position'>
 export type Failures = ReadonlyMap<ProductGroup, ApiRequestError>
 
 const createRegroupedError = (): ApiRequestError =>
@@ -36,8 +36,11 @@ class BulkRun {
   }
 }
 
-/** Sends only the members of `change`, and no version, so other people's edits neither get lost nor get in the way. */
-export async function changeProducts(groups: readonly ProductGroup[], change: BulkChange): Promise<Failures> {
+/** Sends only the changed members, and no version, so other people's edits neither get lost nor get in the way. */
+export async function changeProducts(
+  groups: readonly ProductGroup[],
+  getChange: (group: ProductGroup) => BulkChange,
+): Promise<Failures> {
   const run = new BulkRun()
 
   const targets: { group: ProductGroup; id: string }[] = []
@@ -52,7 +55,7 @@ export async function changeProducts(groups: readonly ProductGroup[], change: Bu
     const batchGroups = batch.map(({ group }) => group)
 
     await run.attempt(batchGroups, async () => {
-      const body = { listings: batch.map(({ id }) => ({ id, ...change })) }
+      const body = { listings: batch.map(({ group, id }) => ({ id, ...getChange(group) })) }
       const { data } = await requestWithRetry('PUT', '/listings', { body })
 
       for (const [index, group] of batchGroups.entries()) {

@@ -45,7 +45,7 @@ export function EditDialog({ selection, onClose }: { selection: ProductSelection
 
     setFailures(new Map())
     setSaving(true)
-    const failed = await changeProducts(groups, change).finally(() => setSaving(false))
+    const failed = await changeProducts(groups, () => change).finally(() => setSaving(false))
     if (failed.size < count) showToast(t('{count} products updated.', { count: count - failed.size }))
     if (failed.size === 0) return onClose()
 

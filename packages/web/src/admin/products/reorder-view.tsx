@@ -1,11 +1,9 @@
-import { maxListingsPerRequest } from '@bazaar/contract/store/listing-rules'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
-import { ApiRequestError, requestWithRetry } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
 import { useShowMore } from '../../shared/ui/components.tsx'
 import { useAction } from '../../shared/ui/hooks.ts'
 import { formatInteger } from '../state/format.ts'
-import { listingsBySku, loadListings } from '../state/listing-state.ts'
+import { listingsBySku } from '../state/listing-state.ts'
 import { products } from '../state/shop-state.ts'
 import { Button } from '../ui/button.tsx'
 import { getErrorMessages } from '../ui/error-messages.ts'
@@ -15,7 +13,8 @@ import { productSearchProps } from '../ui/product-search.tsx'
 import { createSearchMatcher } from '../ui/search-matcher.ts'
 import { Thumbnail } from '../ui/thumbnail.tsx'
 import { showToast } from '../ui/toast-state.ts'
-import { groupByListing, moveInStoreOrder, type ProductGroup, sortByPosition } from './store-order.ts'
+import { changeProducts } from './bulk-changes.ts'
+import { groupByListing, moveInStoreOrder, sortByPosition } from './store-order.ts'
 
 /** Changes the order of the products in the store, by dragging or with buttons. */
 export function ReorderView({ onClose }: { onClose: () => void }) {
@@ -44,8 +43,9 @@ export function ReorderView({ onClose }: { onClose: () => void }) {
   }
 
   const save = async () => {
-    await savePositions(movedRows)
-    await loadListings()
+    const [failure] = (await changeProducts(movedRows, ({ position }) => ({ position }))).values()
+    if (failure !== undefined) throw failure
+
     showToast(t('Store order saved.'))
     onClose()
   }
@@ -121,18 +121,4 @@ function MoveButtons({ product, index, onMove }: MoveButtonsProps) {
       ))}
     </span>
   )
-}
-
-async function savePositions(rows: readonly ProductGroup[]): Promise<void> {
-  const changes = rows.map(({ key, listing, position }) =>
-    listing === undefined ? { variants: [{ name: key, values: [] }], position } : { id: listing.id, position },
-  )
-
-  for (let start = 0; start < changes.length; start += maxListingsPerRequest) {
-    const body = { listings: changes.slice(start, start + maxListingsPerRequest) }
-    const { data } = await requestWithRetry('PUT', '/listings', { body })
-
-    const failure = data.find(({ error }) => error !== undefined)?.error
-    if (failure !== undefined) throw new ApiRequestError(failure.reason, failure.message, {}, failure.code)
-  }
 }
