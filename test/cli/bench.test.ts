@@ -2,12 +2,11 @@ import { deepStrictEqual } from 'node:assert'
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, readdirSync, readFileSync, rmdirSync } from 'node:fs'
-import { createServer, type RequestListener } from 'node:http'
-import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { type Cluster, type ClusterOptions, startCluster } from '@bazaar/cluster'
 import t, { type Test } from 'tap'
+import { serve } from '../../packages/lab/test/connections.ts'
 import { assertShape } from '../support/assert-shape.ts'
 import { findFreePort } from '../support/free-port.ts'
 import { isSoak, skipUnlessSoak } from '../support/soak.ts'
@@ -48,17 +47,6 @@ async function runBazaar(args: readonly string[], nodeOptions?: string): Promise
   deepStrictEqual(readdirSync(directory), [], `bazaar ${args.join(' ')} leaves files behind`)
 
   return result
-}
-
-async function serve(t: Test, listener: RequestListener): Promise<string> {
-  const server = createServer(listener).listen(0, '127.0.0.1')
-  await once(server, 'listening')
-  t.teardown(() => {
-    server.close()
-    server.closeAllConnections()
-  })
-
-  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`
 }
 
 // Only soak tests judge timings and need the machine to themselves. The others mostly wait, so they run in parallel.
