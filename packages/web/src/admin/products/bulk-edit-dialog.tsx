@@ -1,7 +1,6 @@
 import { maxListingLabelLength } from '@bazaar/contract/store/listing-rules'
 import { useState } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
-import { listingCategories } from '../state/listing-state.ts'
 import { Button } from '../ui/button.tsx'
 import { Dialog, DialogActions } from '../ui/dialog.tsx'
 import { Field, TextField } from '../ui/fields.tsx'
@@ -12,10 +11,10 @@ import { showToast } from '../ui/toast-state.ts'
 import { type BulkChange, changeProducts, type Failures } from './bulk-changes.ts'
 import { FailureAlert } from './bulk-failure-alert.tsx'
 import type { ProductSelection } from './bulk-selection.ts'
+import { CategoryOptions, newCategory } from './editor/category-options.tsx'
 
-/** The values of the choices that aren't a category. No category has a line break. */
+/** The value of the "Don't change" choices. No category has a line break. */
 const unchanged = '\nunchanged'
-const newCategory = '\nnew'
 
 const initialForm = { launchTime: '', clearsLaunchTime: false, status: unchanged, category: unchanged, newName: '' }
 type EditForm = typeof initialForm
@@ -94,13 +93,7 @@ const CategoryFields = ({ form, set }: FieldsProps) => (
     <Field label={t('Category')}>
       <select value={form.category} onChange={event => set({ category: event.currentTarget.value })}>
         <option value={unchanged}>{t('Don’t change')}</option>
-        <option value="">{t('None')}</option>
-        {listingCategories.value.map(category => (
-          <option key={category} value={category}>
-            {category}
-          </option>
-        ))}
-        <option value={newCategory}>{t('New category…')}</option>
+        <CategoryOptions />
       </select>
     </Field>
     {form.category === newCategory && (

@@ -12,11 +12,9 @@ import { LaunchTimeField } from '../../ui/launch-time-field.tsx'
 import { Card } from '../../ui/layout.tsx'
 import { isParseError, parsePriceInput } from '../../ui/number-input.ts'
 import { showToast } from '../../ui/toast-state.ts'
+import { CategoryOptions, newCategory } from './category-options.tsx'
 import type { EditorProps } from './editor-state.ts'
 import type { ProductForm } from './product-form.ts'
-
-/** The value of the "New category" choice. No category has a line break. */
-const newCategory = '\n'
 
 const createSetter = (edit: EditorProps['edit']) => (changes: Partial<ProductForm>) =>
   edit(form => ({ ...form, ...changes }))
@@ -49,13 +47,7 @@ export function PublishingCard({ form, errors, edit, link }: EditorProps & { lin
           value={isNewCategory ? newCategory : form.category}
           onChange={event => chooseCategory(event.currentTarget.value)}
         >
-          <option value="">{t('None')}</option>
-          {categories.map(category => (
-            <option key={category} value={category}>
-              {category}
-            </option>
-          ))}
-          <option value={newCategory}>{t('New category…')}</option>
+          <CategoryOptions />
         </select>
       </Field>
       {isNewCategory && (
