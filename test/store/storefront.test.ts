@@ -189,6 +189,27 @@ t.test('a customer selects a variant by keyboard, while another buys it', async 
   await getLink(page, 'Cart 1').waitFor()
 })
 
+t.test('a half-loaded page is visible, and the rest moves nothing that it shows', async t => {
+  const cuts = [
+    { path: '/', selector: '.browse > :first-child', rest: /(?<=<\/search>)<nav .*/s },
+    { path: '/p/tour-shirt', selector: '.photos', rest: /<div class="thumbs">.*/s },
+  ]
+
+  for (const width of [390, 1280]) {
+    for (const { path, selector, rest } of cuts) {
+      const page = await open(t, path, { viewport: { width, height: 844 }, javaScriptEnabled: false })
+      const expected = await page.locator(selector).boundingBox()
+      const html = await (await fetch(page.url())).text()
+      t.match(html, rest)
+
+      await page.route(page.url(), route => route.fulfill({ contentType: 'text/html', body: html.replace(rest, '') }))
+      await page.reload()
+      t.ok(await page.locator(selector).isVisible())
+      t.strictSame(await page.locator(selector).boundingBox(), expected, `${path} at ${width} px`)
+    }
+  }
+})
+
 t.test('a variant without a photo shows the cover, and keeps its title in the cart once it’s removed', async t => {
   await send('PUT', '/listings/tour-shirt', {
     variants: variants.map(variant => ({ ...variant, image: images[sizes.indexOf(variant.values[1] ?? '')] })),
