@@ -29,7 +29,7 @@ function setUpCheckout(overrides: Overrides = {}) {
     number: 2,
     index: 9,
     created: 1000,
-    updated: 0,
+    updated: 1000,
     paid: 0,
     key: storeKeyPrefix + key,
     state: 'held',
@@ -155,7 +155,7 @@ t.test("the reservation is canceled if its session can't be opened", async t => 
   for (const [overrides, error] of cases) {
     const { begin, commands } = setUpCheckout(overrides)
     await t.rejects(begin(), error)
-    t.hasStrict(commands[1], { number: 2, change: { state: 'cancelled', ifState: 'held' }, ifMatch: '"9-0"' })
+    t.hasStrict(commands[1], { number: 2, change: { state: 'cancelled', ifState: 'held' }, ifMatch: '"9-rs"' })
   }
 })
 
@@ -174,7 +174,7 @@ t.test('a changed cart closes the earlier session first, and keeps its deadline'
   t.hasStrict(commands.at(-1), { update: { payment: { deadline: 1001 } } })
 })
 
-t.test("the time to pay counts from the order's time, whatever this server's clock says", async t => {
+t.test("the time to pay counts from the leader's time, whatever this server's clock says", async t => {
   for (const now of [-1_200_000, 1_200_000]) {
     const deps = { wallClock: () => now }
     const getDeadline = ({ commands }) => commands.at(-1).update.payment.deadline
@@ -189,7 +189,8 @@ t.test("the time to pay counts from the order's time, whatever this server's clo
     ]) {
       const changed = setUpCheckout({ deps, payment: { deadline } })
       await changed.begin({ instead: 'cs_1' })
-      t.strictSame(changed.steps, ['close', 'cancel', ...normalSteps], 'the earlier cart releases its items')
+      const corrections = now > 0 && deadline === 1000 ? ['attach'] : []
+      t.strictSame(changed.steps, ['close', 'cancel', ...normalSteps, ...corrections], 'the earlier cart is released')
       t.equal(getDeadline(changed), expected, 'and passes on its deadline unless that is over')
     }
 
@@ -199,20 +200,16 @@ t.test("the time to pay counts from the order's time, whatever this server's clo
   }
 })
 
-t.test("on the leader's server, a checkout that is resumed after a crash gets the whole time to pay", async t => {
-  const { begin, commands } = setUpCheckout({ deps: { isJobRunner: () => true, wallClock: () => 9000 } })
-  await begin()
-  t.hasStrict(commands[1], { update: { payment: { deadline: 9500 } } })
-})
-
-t.test("the wait for Stripe doesn't shorten the time to pay", async t => {
-  const createSession = async () => {
-    await deps.clock.advance(400)
-    return { id: 'cs_2', url: '/pay', status: 'open', isTest: true }
+t.test('a checkout that is resumed, or that waited for Stripe, gets the whole time to pay on any server', async t => {
+  const listDeadlines = async (now: number) => {
+    const { begin, commands } = setUpCheckout({ deps: { wallClock: () => now }, reserved: { updated: 26_000 } })
+    await begin()
+    return commands.slice(1).map(({ update }) => update.payment.deadline)
   }
-  const { begin, commands, deps } = setUpCheckout({ stripe: { createSession } })
-  await begin()
-  t.hasStrict(commands[1], { update: { payment: { deadline: 1900 } } })
+
+  t.strictSame(await listDeadlines(25_990), [26_490], 'a correct clock needs one log entry')
+  t.strictSame(await listDeadlines(-1_200_000), [1500, 26_500])
+  t.strictSame(await listDeadlines(1_200_000), [1_200_500, 26_500])
 })
 
 t.test("a customer's page closes an overdue checkout only on the leader's server", async t => {

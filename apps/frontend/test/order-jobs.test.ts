@@ -210,7 +210,7 @@ t.test("before the audit's window, the search for lost payments ends at 100 fore
   t.equal(await countRebuilt(100, auditStart), 2)
 })
 
-t.test("a session that the catch-up logs gets its deadline from the order's time, not this server's clock", async t => {
+t.test("a session that the catch-up logs gets its deadline from the leader's clock, not this server's", async t => {
   const deadlines: number[] = []
   const session = { id: 'cs_1', metadata: { order: '1' } }
 
@@ -223,15 +223,17 @@ t.test("a session that the catch-up logs gets its deadline from the order's time
       listActive: () => [],
       find: async () => ({ number: 1, key: 'store cart', state: 'held', created: 2_000_000 }),
       findByStripeId: async () => (deadlines.length > 0 ? {} : null),
-      updatePayment: async (_order, { payment }) => deadlines.push(payment.deadline),
+      updatePayment: async (_order, { payment }) => {
+        deadlines.push(payment.deadline)
+        return { updated: 2_060_000 }
+      },
     },
     rebuilder: { lostSessionIds: [], expectsOrder: () => true },
     positions: { isLoaded: true },
     testOrders: { voidIfDue() {} },
     getAuditStart: () => 0,
     wallClock: () => 800_000,
-    isJobRunner: () => false,
   }).run()
 
-  t.strictSame(deadlines, [2_900_000])
+  t.strictSame(deadlines, [2_900_000, 2_960_000])
 })

@@ -21,6 +21,7 @@ import { isBeforeLaunch } from '@bazaar/contract/store/launch-time'
 import type { TaxSettings } from '@bazaar/contract/store/tax-note'
 import type { ProductCache } from '../../products/cache.ts'
 import { toMinorUnits } from '../payments/amounts.ts'
+import { attachSession, type OpenSession } from '../payments/attach-session.ts'
 import type { PaymentBasics } from '../payments/basics.ts'
 import type { CatchUp } from '../payments/catch-up.ts'
 import type { OrderRebuilder } from '../payments/order-rebuilder.ts'
@@ -89,7 +90,7 @@ export interface CheckoutRequest extends ShippingChoice {
   readonly language: Language
 }
 
-export interface CheckoutDeps extends PaymentBasics<'positions' | 'isJobRunner'> {
+export interface CheckoutDeps extends PaymentBasics<'positions'> {
   readonly account: CheckoutAccount
   readonly orders: StoreOrders
   readonly settler: Settler
@@ -266,23 +267,16 @@ export class Checkout {
     shipping: Shipping | null,
     previousDeadline = 0,
   ): Promise<CheckoutSession | null> {
-    const { account, clock, wallClock, isJobRunner } = this.#deps
-
     const existing = withPayment(order)
     if (existing !== null) return this.#deps.sessions.get(existing)
 
-    const startedAt = clock.now()
     const session = await this.#createSession(order, request, shipping)
     this.#deps.sessions.remember(session)
 
-    // The leader's server enforces the deadline, so the others count from the order's time, which its clock set.
-    const openedAt = isJobRunner() ? wallClock() : order.created + Math.round(clock.now() - startedAt)
-    const deadline = previousDeadline > order.created ? previousDeadline : openedAt + account.paymentWindowMs
-
     // The session is logged before the buyer gets its URL, so that every payment can be found after a crash.
     const delivery = shipping === null ? undefined : { title: shipping.title, isPickup: isPickupMethod(shipping) }
-    const payment = { sessionId: session.id, status: 'open' as const, isTest: session.isTest, deadline, delivery }
-    const attached = await this.#attachPayment(order, payment)
+    const deadline = previousDeadline > order.created ? previousDeadline : undefined
+    const attached = await this.#attach(order, { sessionId: session.id, isTest: session.isTest, deadline, delivery })
 
     if (attached?.state !== 'held') return null
 
@@ -290,11 +284,11 @@ export class Checkout {
     return attached.payment.sessionId === session.id ? session : this.#deps.sessions.get(attached)
   }
 
-  async #attachPayment(order: LoggedOrder, payment: StoreOrder['payment']): Promise<StoreOrder | null> {
+  async #attach(order: LoggedOrder, session: OpenSession): Promise<StoreOrder | null> {
     const { orders } = this.#deps
 
     try {
-      const updated = await orders.updatePayment(order, { payment }).catch(ignoreRejection)
+      const updated = await attachSession(this.#deps, order, session)
       return updated ?? (await orders.findWithPayment(order.number))
     } catch (error) {
       // The items stay reserved.

@@ -10,6 +10,7 @@ import {
 import { BackgroundTask } from '../../tasks/background-task.ts'
 import type { StripeGateway } from '../stripe/gateway.ts'
 import type { CheckoutSession } from '../stripe/types.ts'
+import { attachSession } from './attach-session.ts'
 import type { PaymentBasics } from './basics.ts'
 import { settleConcurrently } from './concurrency.ts'
 import type { StripeEventFeed } from './event-feed.ts'
@@ -17,7 +18,7 @@ import type { OrderRebuilder } from './order-rebuilder.ts'
 import { requireStripe } from './payment-account.ts'
 import type { StoreOrder } from './settlement-types.ts'
 import type { Settler } from './settler.ts'
-import { ignoreRejection, withPayment } from './store-orders.ts'
+import { withPayment } from './store-orders.ts'
 import type { TestOrders } from './test-orders.ts'
 
 /** How long a checkout waits for the catch-up, and how long that may take before the seller is told. */
@@ -41,9 +42,7 @@ const closedMessage =
   "internet connection, and the shop's logs."
 
 export interface CatchUpDeps
-  extends PaymentBasics<
-    'account' | 'orders' | 'positions' | 'allowance' | 'isJobRunner' | 'clock' | 'wallClock' | 'warn'
-  > {
+  extends PaymentBasics<'account' | 'orders' | 'positions' | 'allowance' | 'clock' | 'wallClock' | 'warn'> {
   readonly settler: Settler
   readonly feed: StripeEventFeed
   readonly rebuilder: OrderRebuilder
@@ -184,16 +183,14 @@ export class CatchUp {
    * buyer's retry will get it. So it is logged here instead of expired. Returns whether the session has an order.
    */
   async #findOrAttachOrder({ id, isTest, metadata, needsAddress }: CheckoutSession): Promise<boolean> {
-    const { account, orders, isJobRunner, wallClock } = this.#deps
+    const { orders } = this.#deps
     if ((await orders.findByStripeId(id)) !== null) return true
 
     const number = getOrderNumber({ metadata })
     const cart = number > 0 ? await orders.find(number) : null
     if (cart?.state === 'held' && withPayment(cart) === null) {
       const delivery = metadata.delivery ? { title: metadata.delivery, isPickup: !needsAddress } : undefined
-      const deadline = (isJobRunner() ? wallClock() : cart.created) + account.paymentWindowMs
-      const payment = { sessionId: id, status: 'open' as const, isTest, deadline, delivery }
-      await orders.updatePayment(cart, { payment }).catch(ignoreRejection)
+      await attachSession(this.#deps, cart, { sessionId: id, isTest, delivery })
     }
 
     return (await orders.findByStripeId(id)) !== null
