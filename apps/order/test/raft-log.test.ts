@@ -11,7 +11,7 @@ import { waitFor } from '../../../test/support/wait.ts'
 import { realDisk } from '../src/log/disk.ts'
 import { DiskShortage } from '../src/log/disk-shortage.ts'
 import { createLogEntry, LogFile } from '../src/log/log-file.ts'
-import { maxBytesPerBatch, maxDiskFullLeaderMs } from '../src/log/replicated-log.ts'
+import { maxBytesPerBatch, maxDiskFullLeaderMs, maxLinesPerBatch } from '../src/log/replicated-log.ts'
 import { checkpointIntervalMs, maxQueuedMessages, RaftLog } from '../src/raft-log/raft-log.ts'
 import { StateFile, type StoredReplicaState } from '../src/raft-log/recovery.ts'
 import { Ticker } from '../src/raft-log/ticker.ts'
@@ -352,8 +352,9 @@ t.test('ticks are counted on demand, and the replica only wakes up when one is d
   t.equal(wakeups, 8)
 })
 
-/** Three replicas in memory, on a fake clock, once they have elected a leader. */
-async function startMemoryCluster() {
+/** Replicas in memory, on a fake clock, once they have elected a leader. */
+async function startMemoryCluster(replicaCount = 3) {
+  const members = Array.from({ length: replicaCount }, (_, index) => index + 1)
   const clock = new FakeClock()
   const transports = members.map(() => createRecordingTransport().transport)
   const sentBytes: number[] = []
@@ -376,7 +377,8 @@ async function startMemoryCluster() {
       const file = new MemoryFile()
       const disk = { state: null as StoredReplicaState | null }
       const write = async (state: StoredReplicaState | null) => void Object.assign(disk, { state })
-      const openStateFile = async () => (await StateFile.open({ read: async () => disk.state, write }, 3)).file
+      const openStateFile = async () =>
+        (await StateFile.open({ read: async () => disk.state, write }, replicaCount)).file
       const stateFile = await openStateFile()
       const announced = { format: newestFormat }
       const failures: Error[] = []
@@ -398,6 +400,11 @@ async function startMemoryCluster() {
       .catch(error => error.reason)
 
   return { clock, replicas, leader, followers: replicas.filter(replica => replica !== leader), propose, sentBytes }
+}
+
+function cutOff({ transport }: { transport: Transport }): void {
+  transport.send = () => {}
+  transport.onMessage = () => {}
 }
 
 t.test('long entries travel in limited batches, and a checkpoint saves what is synced and committed', async t => {
@@ -499,15 +506,15 @@ t.test("a leader with a full disk stays if its peers couldn't replace it, and co
 
 t.test("a leader that can't store bodies gives way once, and only to peers with more room", async t => {
   const { none, largeBodies, allBodies } = DiskShortage
-  const cases: [shortages: DiskShortage[], electionCount: number][] = [
-    [[allBodies, none, none], 1],
-    [[largeBodies, none, none], 1],
-    [[allBodies, largeBodies, largeBodies], 1],
-    [[allBodies, allBodies, none], 0],
-    [[allBodies, allBodies, allBodies], 0],
+  const cases: [shortages: DiskShortage[], electionCount: number, countOnceFreed: number][] = [
+    [[allBodies, none, none], 1, 1],
+    [[largeBodies, none, none], 1, 1],
+    [[allBodies, largeBodies, largeBodies], 1, 2],
+    [[allBodies, allBodies, none], 1, 1],
+    [[allBodies, allBodies, allBodies], 0, 0],
   ]
 
-  for (const [shortages, electionCount] of cases) {
+  for (const [shortages, electionCount, countOnceFreed] of cases) {
     const { clock, leader, followers } = await startMemoryCluster()
     const { term } = leader.log.leadership
     for (const [index, { log }] of [leader, ...followers].entries()) log.getBodyShortage = () => shortages[index]
@@ -516,7 +523,11 @@ t.test("a leader that can't store bodies gives way once, and only to peers with 
 
     leader.log.getBodyShortage = () => none
     await clock.advance(5000)
-    t.equal(leader.log.leadership.term, term + electionCount, 'free space causes no election')
+    t.equal(
+      leader.log.leadership.term,
+      term + countOnceFreed,
+      'free space causes an election only if the leader has less',
+    )
   }
 })
 
@@ -539,6 +550,74 @@ t.test('a leader with a silent frontend gives way once, unless its peers have do
     for (const [index, { log }] of [leader, ...followers].entries()) log.duties.push(duties[states[index]])
     await clock.advance(20_000)
     t.hasStrict(leader.log.leadership, { isLeader: electionCount === 0, term: term + electionCount }, `${states}`)
+  }
+})
+
+t.test('one election makes the best replica the leader, and no other follows', async t => {
+  const { none, largeBodies, allBodies } = DiskShortage
+  // Each list begins with replica 1. The last replica leads at first, and higher numbers usually win elections.
+  const cases: [states: (DiskShortage | 'down')[], leaderId: number][] = [
+    [[none, allBodies, allBodies], 1],
+    [[none, 'down', allBodies], 1],
+    [[none, largeBodies, allBodies], 1],
+    [[largeBodies, allBodies, allBodies], 1],
+    [[none, allBodies, allBodies, allBodies, allBodies], 1],
+    [[none, largeBodies, largeBodies, largeBodies, largeBodies], 1],
+    [[allBodies, largeBodies, allBodies, allBodies, allBodies], 2],
+    [[none, 'down', 'down', allBodies, allBodies], 1],
+  ]
+
+  for (const [states, leaderId] of cases) {
+    const { clock, replicas, leader } = await startMemoryCluster(states.length)
+    const { term } = leader.log.leadership
+    for (const [index, state] of states.entries()) {
+      if (state === 'down') cutOff(replicas[index])
+      else replicas[index].log.getBodyShortage = () => state
+    }
+
+    await clock.advance(40_000)
+    t.hasStrict(leader.log.leadership, { leader: String(leaderId), term: term + 1 }, `${states}`)
+  }
+})
+
+t.test('a leader stays if too few replicas can vote for the one that is better off', async t => {
+  const { clock, leader, followers, propose } = await startMemoryCluster(5)
+  const { leadership } = leader.log
+  for (const { file } of followers.slice(1)) file.isFull = true
+  void propose('a')
+  leader.log.getBodyShortage = () => DiskShortage.allBodies
+
+  await clock.advance(20_000)
+  t.strictSame(leader.log.leadership, leadership)
+})
+
+t.test('a leader stays until the replica that is better off has caught up', async t => {
+  const { clock, leader, followers, propose } = await startMemoryCluster()
+  const { leadership } = leader.log
+  const [{ transport }, other] = followers
+  const { onMessage } = transport
+  transport.onMessage = message => onMessage({ ...message, count: 0, entries: [] } as Message)
+  void propose(...Array<string>(2 * maxLinesPerBatch).fill('a'))
+  for (const { log } of [leader, other]) log.getBodyShortage = () => DiskShortage.allBodies
+
+  await clock.advance(5000)
+  t.strictSame(leader.log.leadership, leadership)
+
+  transport.onMessage = onMessage
+  await clock.advance(10_000)
+  t.hasStrict(leader.log.leadership, { leader: '1', term: leadership.term + 1 })
+})
+
+t.test('replicas that are all short of space replace a crashed leader at once, and a silent one later', async t => {
+  for (const hasCrashed of [true, false]) {
+    const { clock, replicas, leader, followers } = await startMemoryCluster()
+    for (const { log } of replicas) log.getBodyShortage = () => DiskShortage.allBodies
+    cutOff(leader)
+    await clock.advance(10)
+    if (hasCrashed) for (const { transport } of followers) transport.onDisconnected(leader.id)
+
+    await clock.advance(hasCrashed ? 200 : 5500)
+    t.equal(followers.filter(({ log }) => log.leadership.isLeader).length, 1)
   }
 })
 
