@@ -311,3 +311,23 @@ t.test(
     t.equal(follower.session.isOpen, true, 'but no other')
   },
 )
+
+t.test("a locked table isn't a failure of the leader's server", { skip }, async t => {
+  const { clock, forwarder, query } = await start(t, 'leader', 'records')
+  const vacuum = new pg.Client(server.url)
+  await vacuum.connect()
+
+  for (const table of ['bazaar_bodies', 'bazaar_requests']) {
+    await vacuum.query(`BEGIN; LOCK ${table}`)
+    for (let count = 0; count < 2; count++) {
+      const read = query(`SELECT FROM ${table}`).catch(error => error.message)
+      await clock.advance(5000)
+      t.equal(await read, 'a table in the database is locked; try again shortly')
+      await clock.advance(0)
+    }
+
+    t.equal(forwarder.failure, null, table)
+    await vacuum.query('COMMIT')
+  }
+  await vacuum.end()
+})

@@ -10,6 +10,7 @@ const sqlState = {
   duplicatePreparedStatement: '42P05',
   diskFull: '53100',
   tooManyConnections: '53300',
+  lockNotAvailable: '55P03',
 } as const
 
 /** SQLSTATE class 28: the login was rejected. */
@@ -78,6 +79,10 @@ export function isUniqueViolation(error: unknown): boolean {
 
 export function isDatabaseDiskFull(error: unknown): boolean {
   return getErrorCode(error) === sqlState.diskFull
+}
+
+export function isLockTimeout(error: unknown): boolean {
+  return getErrorCode(error) === sqlState.lockNotAvailable
 }
 
 /** True for errors that no retry can fix: login or permission denied, no such database, encryption, or a pooler. */

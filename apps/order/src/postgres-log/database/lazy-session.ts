@@ -1,6 +1,6 @@
 import { BazaarError } from '@bazaar/contract'
 import type { PreparedStatement } from '../sql/statements.ts'
-import { describeDatabaseError, isDatabaseDiskFull } from './errors.ts'
+import { describeDatabaseError, isDatabaseDiskFull, isLockTimeout } from './errors.ts'
 import { ensureRecordTables } from './record-schema.ts'
 import { PostgresSession } from './session.ts'
 import { checkShopPresence } from './shop-presence.ts'
@@ -17,6 +17,13 @@ const commandPlansSql = 'SET plan_cache_mode = force_generic_plan; SET enable_se
 const tasksByPurpose = { records: 'store settings and images', commands: 'pass orders between servers' }
 
 export type SessionPurpose = keyof typeof tasksByPurpose
+
+/** A lock timeout also fails the queries that are queued behind it, so that they don't pile up while the lock lasts. */
+export class LockedTableError extends BazaarError {
+  constructor() {
+    super('NO_QUORUM', 'a table in the database is locked; try again shortly')
+  }
+}
 
 /** A database session beside the log's, so that neither waits for the other. It connects when it is needed. */
 export class LazySession {
@@ -80,6 +87,7 @@ export class LazySession {
 
   /** Frontends retry `NO_QUORUM`, so the problems that only an operator can fix get another reason. */
   #toBazaarError(error: NodeJS.ErrnoException): BazaarError {
+    if (isLockTimeout(error)) return new LockedTableError()
     if (permissionErrorCodes.includes(error.code ?? '')) {
       const problem = `the database can't ${tasksByPurpose[this.purpose]}: ${error.message}`
       return new BazaarError('OVERLOADED', `${problem}; let the shop's database user create and change tables`)

@@ -8,7 +8,7 @@ import {
   sleep,
   toAsciiJson,
 } from '@bazaar/contract'
-import type { LazySession } from '../database/lazy-session.ts'
+import { type LazySession, LockedTableError } from '../database/lazy-session.ts'
 import type { PostgresLog } from '../log/postgres-log.ts'
 import { forwardTimeoutMs, type RequestKind, requestStatements, senderIdLength } from '../sql/request-statements.ts'
 
@@ -191,7 +191,7 @@ export class Forwarder<Response extends object> {
       : null
   }
 
-  /** Listens to a channel and, as the leader, serves the requests that are waiting. Returns the error, if any. */
+  /** Listens to a channel and, as the leader, serves the requests that are waiting. Returns this server's fault. */
   async #listen(channel: string): Promise<BazaarError | null> {
     const { kind, session } = this.#deps
     try {
@@ -199,6 +199,8 @@ export class Forwarder<Response extends object> {
       for (const [id] of kind.list === undefined ? [] : await session.query(kind.list)) void this.#serve(id as string)
       return null
     } catch (error) {
+      // A locked table, as under VACUUM FULL, holds up every server alike, so another leader wouldn't help.
+      if (error instanceof LockedTableError) return null
       if (error instanceof BazaarError) return error
       throw error
     }
