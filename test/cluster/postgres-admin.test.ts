@@ -192,7 +192,7 @@ t.test("the guide's steps change the owner's token", async t => {
   const asFormerOwner = () => replacement.request('GET', '/tokens', undefined, bearer(sharedOwnerToken))
   t.equal((await sendUntilChecked(asFormerOwner)).status, 401)
 
-  await t.test('a new server with the old token is ready only once it has the leader', async t => {
+  await t.test('a new server with the old token is ready and leads only while no other can', async t => {
     const port = await findAvailablePort()
     const locked = createStoppedServer({ ADMIN_TOKEN: sharedOwnerToken, BAZAAR_PORT: String(port) })
     locked.url = `http://127.0.0.1:${port}`
@@ -216,5 +216,9 @@ t.test("the guide's steps change the owner's token", async t => {
     await replacement.stop()
     t.equal((await starting).status, 0)
     t.equal(await locked.isReady(), true)
+    await waitFor('the offer to give way', () => /ADMIN_TOKEN.*gives way/.test(locked.readLog('order-1')))
+
+    await findLeaderServer([await addServer(t, postgres.url, storeOptions(stripe, { ADMIN_TOKEN: newToken }))])
+    await t.resolves(waitFor('the server with the old token is unready', async () => !(await locked.isReady())))
   })
 })

@@ -1,4 +1,5 @@
 import { get } from 'node:http'
+import { json } from 'node:stream/consumers'
 import { type Clock, sleep } from '@bazaar/contract'
 import { Impairment, type LeaderDuty } from './log/leader-duty.ts'
 
@@ -47,10 +48,10 @@ export class FrontendWatch implements LeaderDuty {
   }
 }
 
-/** Resolves on any response. The shared client would cost every replica memory for this one request. */
-export function pingFrontend(socketPath: string): Promise<void> {
+/** Resolves with the body of any response. The shared client would cost every replica memory for this one request. */
+export function pingFrontend(socketPath: string, path: string): Promise<object> {
   return new Promise((resolve, reject) => {
-    const options = { socketPath, path: '/health', agent: false, signal: AbortSignal.timeout(maxSilenceMs) }
-    get(options, response => resolve(void response.resume())).on('error', reject)
+    const options = { socketPath, path, agent: false, signal: AbortSignal.timeout(maxSilenceMs) }
+    get(options, response => resolve(json(response) as Promise<object>)).on('error', reject)
   })
 }

@@ -55,10 +55,10 @@ t.test("a frontend that takes 15 seconds for each response hasn't failed", async
 
 t.test('any response from the socket counts', async t => {
   const path = join(createTempDirectory(), 'frontend')
-  await t.rejects(pingFrontend(path), /ENOENT/)
+  await t.rejects(pingFrontend(path, '/secrets'), /ENOENT/)
 
-  const server = createServer((_request, response) => response.writeHead(503).end())
+  const server = createServer(({ url }, response) => response.writeHead(503).end(JSON.stringify({ url })))
   await once(server.listen(path), 'listening')
   t.teardown(() => server.close())
-  await t.resolves(pingFrontend(path))
+  t.strictSame(await pingFrontend(path, '/secrets'), { url: '/secrets' })
 })

@@ -1,8 +1,9 @@
 import t from 'tap'
 import { Impairment } from '../src/log/leader-duty.ts'
 import { LeaderWatch } from '../src/postgres-log/log/leader-watch.ts'
+import { getImpairmentLockOffset } from '../src/postgres-log/sql/statements.ts'
 
-const { none, noForwarding, noFrontend, noDiskSpace } = Impairment
+const { none, noForwarding, noSecrets, noFrontend, noDiskSpace } = Impairment
 const alive = {
   term: 4,
   name: 'order-1',
@@ -63,9 +64,18 @@ t.test('only a server that is better off replaces a live leader that gives way, 
 
   t.strictSame(findAll(none), [undefined, undefined, undefined])
   t.strictSame(findAll(noForwarding), [1000, undefined, undefined])
+  t.strictSame(findAll(noSecrets), [1000, 4500, undefined])
   t.strictSame(findAll(noFrontend), [1000, 4500, undefined])
   t.strictSame(findAll(noDiskSpace), [0, 4500, 4500])
 
+  const withWrongToken = [noForwarding, noSecrets, noFrontend].map(impairment => findMs(impairment, noSecrets))
+  t.strictSame(withWrongToken, [undefined, undefined, 4500])
+
   const siblings = [noForwarding, noFrontend, noDiskSpace].map(impairment => findMs(impairment, none, 'here'))
   t.strictSame(siblings, [undefined, undefined, 0], "the leader's own server keeps it, unless one file is full")
+})
+
+t.test('a leader gives way with the locks that other releases look for', async t => {
+  const keysInTerm1 = [noDiskSpace, noFrontend, noForwarding, noSecrets].map(each => getImpairmentLockOffset(each) - 1)
+  t.strictSame(keysInTerm1, [-1, -268_435_457, -536_870_913, -805_306_369])
 })

@@ -57,9 +57,14 @@ export class SharedState {
     if (!this.isLoaded) throw new BazaarError('NO_QUORUM', "the shop hasn't loaded its settings yet; try again shortly")
   }
 
-  /** Returns why this server can't use the shop's secrets, or null if it can. The maintenance logs a failed read. */
+  /** Resolves with undefined if the secrets can't be read in time. The maintenance logs a failed read. */
+  checkForLockedSecrets(timeoutMs: number): Promise<boolean | undefined> {
+    return waitAtMost(this.#deps.clock, timeoutMs, this.#lockCheck.run()).catch(() => undefined)
+  }
+
+  /** Returns why this server can't use the shop's secrets, or null if it can. */
   async findSecretsError(timeoutMs: number): Promise<BazaarError | null> {
-    const isLocked = await waitAtMost(this.#deps.clock, timeoutMs, this.#lockCheck.run()).catch(() => undefined)
+    const isLocked = await this.checkForLockedSecrets(timeoutMs)
     if (isLocked === undefined) return new BazaarError('NO_QUORUM', "this server hasn't read the shop's secrets yet")
     if (!isLocked) return null
 

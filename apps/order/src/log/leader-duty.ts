@@ -3,10 +3,12 @@ export const Impairment = {
   none: 0,
   /** It can't take orders or changes from the other servers of a database. */
   noForwarding: 1,
-  /** Its frontend is silent, so it would send no emails, refunds, or webhooks. */
-  noFrontend: 2,
+  /** It can't unlock the shop's secrets, so it would send no emails, refunds, or webhooks. */
+  noSecrets: 2,
+  /** Its frontend is silent, so it would run no jobs, and the owner couldn't enter new secrets there either. */
+  noFrontend: 3,
   /** Its disk is too full for orders. */
-  noDiskSpace: 3,
+  noDiskSpace: 4,
 } as const
 
 export type Impairment = (typeof Impairment)[keyof typeof Impairment]
@@ -22,4 +24,15 @@ export interface LeaderDuty {
 
 export function findWorstImpairment(duties: readonly LeaderDuty[]): Impairment {
   return Math.max(Impairment.none, ...duties.map(({ impairment }) => impairment)) as Impairment
+}
+
+/** The worst that a follower might fail at if it replaced a leader with this impairment. */
+export function findPossibleImpairment(duties: readonly LeaderDuty[], leaderImpairment: Impairment): Impairment {
+  const isInDoubt = (duty: LeaderDuty): boolean => {
+    // A new server may need a working leader to read the secrets, so it proves that only to a leader that lacks them.
+    const needsProof = duty.impairment !== Impairment.noSecrets || leaderImpairment === Impairment.noSecrets
+    return needsProof ? !duty.isWorking() : duty.failure !== null
+  }
+
+  return findWorstImpairment(duties.filter(isInDoubt))
 }

@@ -1,5 +1,5 @@
 import { systemClock as clock, remoteLeaderName, sleep } from '@bazaar/contract'
-import { findWorstImpairment, Impairment } from '../../log/leader-duty.ts'
+import { findPossibleImpairment, findWorstImpairment, Impairment } from '../../log/leader-duty.ts'
 import type { PostgresSession } from '../database/session.ts'
 import { type Candidate, tryTakeOver } from './candidate.ts'
 import { databasePollIntervalMs, writeTimeoutMs } from './member.ts'
@@ -45,7 +45,7 @@ export class Follower {
     const failedDuties = member.duties.filter(({ failure }) => failure !== null)
     const own = {
       impairment: member.isLocalDiskFull ? Impairment.noDiskSpace : findWorstImpairment(failedDuties),
-      findPossibleImpairment: () => findWorstImpairment(member.duties.filter(duty => !duty.isWorking())),
+      findPossibleImpairment: () => findPossibleImpairment(member.duties, leader.impairment),
       knowsOfLoss: this.#mayKnowOfLoss,
     }
     if (leaderWatch.shouldTakeOver(leader, askedAtMs, own)) return tryTakeOver(this.#candidate, session, term)

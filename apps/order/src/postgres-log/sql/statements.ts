@@ -14,12 +14,20 @@ const isLockFree = (term: string): string => `pg_try_advisory_xact_lock_shared($
 /** A leader that takes forwarded commands also holds the lock for its term plus this. Older releases don't. */
 export const forwardingLockOffset = 2 ** 30
 
-/** A leader asks to be replaced with the lock for this minus its term. Older releases know only a full disk's. */
+/** Each position stands for a lock that other releases look for, so add new impairments at the end. */
+const impairmentsByLock: readonly Impairment[] = [
+  Impairment.noDiskSpace,
+  Impairment.noFrontend,
+  Impairment.noForwarding,
+  Impairment.noSecrets,
+]
+
+/** A leader asks to be replaced with the lock for this minus its term. A release ignores those that it doesn't know. */
 export const getImpairmentLockOffset = (impairment: Impairment): number =>
-  (impairment - Impairment.noDiskSpace) * 2 ** 28
+  -impairmentsByLock.indexOf(impairment) * 2 ** 28
 
 /** SQL for the `Impairment` that the leader announces. */
-const leaderImpairment = `CASE ${[Impairment.noDiskSpace, Impairment.noFrontend, Impairment.noForwarding]
+const leaderImpairment = `CASE ${impairmentsByLock
   .map(level => `WHEN NOT ${isLockFree(`(${getImpairmentLockOffset(level)} - term)`)} THEN ${level}`)
   .join(' ')} ELSE ${Impairment.none} END`
 
