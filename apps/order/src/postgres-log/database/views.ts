@@ -1,11 +1,5 @@
 import { logFormats, systemClock } from '@bazaar/contract'
-import {
-  createdAtIndexStatements,
-  createSchemaSql,
-  isCreatedAtIndexMissingSql,
-  isSchemaIncompleteSql,
-  viewNames,
-} from '../sql/schema.ts'
+import { createSchemaSql, isSchemaIncompleteSql, viewNames } from '../sql/schema.ts'
 import { buildFormatGuardStatement, statements } from '../sql/statements.ts'
 import { ensureRecordTables } from './record-schema.ts'
 import type { PostgresSession } from './session.ts'
@@ -32,29 +26,12 @@ const lastUnguardedFormat = logFormats.fencing - 1
 /** How long to wait before retrying a schema change that failed, such as replacing a view that was in use. */
 const retryDelayMs = 5000
 
-/** The timeout for building an index. An hour is enough for hundreds of millions of orders. */
-const indexTimeoutMs = 60 * 60 * 1000
-
 /** Creates any missing tables. Checks first, because creating takes a lock that VACUUM may hold for hours. */
 export async function ensureTables(session: PostgresSession): Promise<void> {
   const isSchemaIncomplete = await session.queryValue({ name: 'schema', text: isSchemaIncompleteSql })
   if (isSchemaIncomplete !== false) await session.run(createSchemaSql)
 
   await ensureRecordTables(session)
-}
-
-/**
- * Builds the index on the orders' creation time if it is missing and no other replica is building it. Closes the
- * session.
- */
-export async function ensureCreatedAtIndex(session: PostgresSession): Promise<void> {
-  const hasLock = await session.queryValue(statements.tryNamedLock, ['index'])
-  const shouldBuild = hasLock && (await session.queryValue({ name: 'unsorted', text: isCreatedAtIndexMissingSql }))
-  if (shouldBuild) {
-    for (const sql of createdAtIndexStatements) await session.run(sql, indexTimeoutMs)
-  }
-
-  session.end(new Error('done'))
 }
 
 /** Keeps the SQL views, which other programs query, up to date. Every replica does this. */

@@ -7,10 +7,11 @@ import { systemClock } from '@bazaar/contract'
 import { ConfigError } from '@bazaar/service'
 import { trackAnnouncedFormat } from '../../log/announced-format.ts'
 import type { LogOpener, ReplicatedLogOptions } from '../../log/replicated-log.ts'
+import { CreatedAtIndexBuilder } from '../database/created-at-index.ts'
 import { describePermanentError, isPermanentDatabaseError } from '../database/errors.ts'
 import { PostgresSession } from '../database/session.ts'
 import { checkShopPresence } from '../database/shop-presence.ts'
-import { ensureCreatedAtIndex, ensureTables, SqlViewManager } from '../database/views.ts'
+import { ensureTables, SqlViewManager } from '../database/views.ts'
 import { LostEntryTracker } from '../lost-entries/lost-entries.ts'
 import { formatApplicationName } from '../sql/session-name.ts'
 import { fetchMissingEntries, openLogCache } from './log-cache.ts'
@@ -44,6 +45,7 @@ export function openPostgresLog(options: ReplicatedLogOptions): LogOpener<Postgr
 
     const peerCachePaths = members.filter(member => member !== name).map(getCachePath)
     const views = new SqlViewManager(warn)
+    const indexBuilder = new CreatedAtIndexBuilder(openSession, warn)
 
     try {
       const session = await openSession()
@@ -53,9 +55,7 @@ export function openPostgresLog(options: ReplicatedLogOptions): LogOpener<Postgr
       // Opening a second session also detects a connection pooler that shares sessions, which the shop can't use:
       // the call throws if it gets the first session's server connection again.
       const indexSession = await openSession().finally(() => session.end(new Error('done')))
-      ensureCreatedAtIndex(indexSession).catch(({ message }: Error) =>
-        warn(`could not create the index on order creation time yet: ${message}`),
-      )
+      void indexBuilder.attempt(indexSession)
     } catch (error) {
       if (error instanceof ConfigError || error instanceof AssertionError) throw error
       if (isPermanentDatabaseError(error)) throw new ConfigError(describePermanentError(error as Error))
@@ -73,6 +73,7 @@ export function openPostgresLog(options: ReplicatedLogOptions): LogOpener<Postgr
       stateMachine,
       lostEntries,
       views,
+      indexBuilder,
       info,
       warn,
       onFatalError,

@@ -10,6 +10,7 @@ import {
 import { PlannedRestart } from '@bazaar/service'
 import type { LeaderDuty } from '../../log/leader-duty.ts'
 import type { Leadership, LogStatus, ReplicatedLog } from '../../log/replicated-log.ts'
+import type { CreatedAtIndexBuilder } from '../database/created-at-index.ts'
 import { describeDatabaseError } from '../database/errors.ts'
 import { readDatabaseLocation } from '../database/record-schema.ts'
 import type { PostgresSession } from '../database/session.ts'
@@ -24,6 +25,7 @@ import { StandIn } from './stand-in.ts'
 
 export interface PostgresLogOptions extends MemberOptions {
   readonly openSession: () => Promise<PostgresSession>
+  readonly indexBuilder: CreatedAtIndexBuilder
   readonly info?: ((message: string) => void) | undefined
 }
 
@@ -162,8 +164,9 @@ export class PostgresLog implements ReplicatedLog {
     const role = this.leadership.isLeader ? this.#leader : this.#follower
     await role.poll(session)
 
-    // The poll has ended the session if a restore is running, which a view of ours would break.
+    // The poll has ended the session if a restore is running, which a view or an index of ours would break.
     if (session.isOpen) await this.#options.views.ensureViews(session)
+    if (session.isOpen) await this.#options.indexBuilder.retryIfMissing(session)
   }
 
   #onDisconnect(): void {
