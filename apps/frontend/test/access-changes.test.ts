@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs'
 import { BazaarError, maxGracePeriodSeconds, recordPaths } from '@bazaar/contract'
-import { addToken, localFilePath, readTokenChanges } from '@bazaar/data-directory'
+import { addToken, hashToken, localFilePath, readTokenChanges } from '@bazaar/data-directory'
 import t from 'tap'
 import { serveAccess, startServer } from './fixtures/access-servers.ts'
 import { FakeRecords } from './fixtures/fake-records.ts'
@@ -218,3 +218,33 @@ t.test(
     t.strictSame([isValid(token), await send('DELETE /tokens/anna'), isValid(token)], [true, 'NO_QUORUM', false])
   },
 )
+
+t.test("a link isn't confirmed if another server has just taken its new name", async t => {
+  const { send, records, other } = await startShop()
+  let refreshCount = 0
+  records.refresh = async () => {
+    if (++refreshCount !== 2) return
+    await addToken(other.dataDirectory, 'Anna', ['read'], true)
+    await other.access.publish()
+  }
+
+  t.equal(await send('POST /invitations', anna), 'INVALID')
+  const tokens = (await send('GET /tokens')).map(({ name, may }) => ({ name, may }))
+  t.strictSame(tokens, [{ name: 'Anna', may: ['read'] }])
+})
+
+t.test("a renewal ends the token's sessions only if it is confirmed", async t => {
+  const { send, cutAfterRefresh, mend, access, isValid, other } = await startShop()
+  const { token } = await send('POST /sessions', await send('POST /invitations', anna))
+
+  cutAfterRefresh()
+  t.strictSame([await send('POST /tokens/anna/renew', {}), isValid(token)], ['NO_QUORUM', true])
+
+  mend()
+  await access.publish()
+  await other.access.refresh()
+  t.strictSame([isValid(token), other.isValid(token)], [true, true])
+
+  await send('POST /tokens/anna/renew', {})
+  t.strictSame([isValid(token), other.isValid(token), access.hasSessionEnded(hashToken(token))], [false, false, true])
+})

@@ -1,3 +1,4 @@
+import { isAloneWithoutRecords, type OrderClient } from '@bazaar/client'
 import { BazaarError } from '@bazaar/contract'
 import { isMultiServerDirectory } from '@bazaar/data-directory'
 import { isDatabaseLocation, type RecordStore } from '../records/record-store.ts'
@@ -8,14 +9,19 @@ export interface AccessChangesDeps {
   readonly access: AccessControl
   readonly accessSync: AccessSync
   readonly records: Pick<RecordStore, 'location' | 'isMultiServer' | 'hasOtherServers'>
+  readonly replicas: ReadonlyMap<string, Pick<OrderClient, 'status' | 'servers'>>
   readonly dataDirectory: string
 }
 
-/**
- * The owner needs to sign in during an outage, to see what is wrong. A routine link is one that `up` prints. A renewal
- * also revokes the old token, which a later server must know too.
- */
-export type GrantPurpose = 'owner sign-in' | 'routine link' | 'renewal' | 'other'
+/** What a grant is for. That decides whether it must be shared before it is confirmed. */
+export type GrantPurpose =
+  /** The owner's link or session. It is allowed in more outages than others, so the owner can see what is wrong. */
+  | 'owner sign-in'
+  /** The link that `bazaar up` prints at every start. It needn't be shared, so a server can start during an outage. */
+  | 'routine link'
+  /** A token's replacement. Even a lone server shares it, because a later server must reject the old token. */
+  | 'renewal'
+  | 'other'
 
 /** A new token, link, or session. */
 export interface Grant<Result> {
@@ -27,6 +33,8 @@ export interface Grant<Result> {
   apply(): Promise<Result>
   /** Takes back a change whose secret nobody will get. */
   undo?(result: Result): Promise<unknown>
+  /** The hash of the named token that the result is useless without, if there is one. */
+  getTokenHash?(result: Result): string | undefined
 }
 
 /** Confirms a change to access only once every server will know of it, even if this one loses its disk. */
@@ -37,8 +45,21 @@ export class AccessChanges {
     this.#deps = deps
   }
 
-  /** @throws BazaarError `NO_QUORUM` if other servers need to know of the grant, and it can't be shared */
-  async grant<Result>({ kinds, freshness, purpose = 'other', apply, undo }: Grant<Result>): Promise<Result> {
+  /**
+   * @throws BazaarError `NO_QUORUM` if other servers need to know of the grant, and it can't be shared; `INVALID` if
+   * another change to the same token has won
+   */
+  async grant<Result>(grant: Grant<Result>): Promise<Result> {
+    const { access } = this.#deps
+    const apply = () => this.#applyGrant(grant)
+    const result = await (grant.purpose === 'renewal' ? access.runTentativeRenewal(apply) : apply())
+
+    const tokenHash = grant.getTokenHash?.(result)
+    if (tokenHash === undefined || access.isValidTokenHash(tokenHash)) return result
+    throw new BazaarError('INVALID', 'someone else changed a token with this name at the same time; list the tokens')
+  }
+
+  async #applyGrant<Result>({ kinds, freshness, purpose = 'other', apply, undo }: Grant<Result>): Promise<Result> {
     const { access, accessSync } = this.#deps
     const mustShare = this.#mustShareGrant(purpose)
     if (mustShare && freshness === 'stale') throw createGrantError()
@@ -80,9 +101,13 @@ export class AccessChanges {
 
   /** @throws BazaarError `NO_QUORUM` if this server has changes of this kind that it can't share */
   async confirmRevocations(kind: CredentialKind): Promise<void> {
-    const { access, accessSync } = this.#deps
+    const { access, accessSync, replicas } = this.#deps
     if (!this.#isMultiServer) return access.publish()
-    if ((await accessSync.share([kind])) !== 'shared') throw createUnsharedRevocationError()
+
+    const outcome = await accessSync.share([kind])
+    if (outcome === 'shared') return
+    if (outcome === 'upgrading' && (await isAloneWithoutRecords(replicas.values()))) return
+    throw createUnsharedRevocationError()
   }
 
   get #isMultiServer(): boolean {

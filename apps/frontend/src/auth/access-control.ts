@@ -98,6 +98,7 @@ export class AccessControl {
   #credentials: Credentials
   #files: CredentialFiles | null = null
   #shared: SharedAccess | null = null
+  #tentativeRenewalCount = 0
   readonly #startedAt = performance.now()
   ownerToken: string | undefined
   ownerTokenHash = ''
@@ -129,6 +130,11 @@ export class AccessControl {
   /** False until this server knows who may order, and which tokens were removed on other servers. */
   get isLoaded(): boolean {
     return this.#shared?.isLoaded ?? true
+  }
+
+  /** False while an invalid token may yet become valid: before the records load, or if a renewal may be undone. */
+  get areTokensSettled(): boolean {
+    return this.isLoaded && this.#tentativeRenewalCount === 0
   }
 
   /** Who may order according to this server's own setting. */
@@ -179,6 +185,17 @@ export class AccessControl {
   /** Reloads the tokens from the data directory. Resolves when they're in effect. */
   async reload(): Promise<void> {
     await this.#files?.reload()
+  }
+
+  /** Runs a renewal that may be undone. Meanwhile, the old token's sessions are rejected, but not ended for good. */
+  async runTentativeRenewal<Result>(renew: () => Promise<Result>): Promise<Result> {
+    this.#tentativeRenewalCount++
+    try {
+      return await renew()
+    } finally {
+      this.#tentativeRenewalCount--
+      await this.reload()
+    }
   }
 
   /** Puts a change to the files into effect: here, and on the other servers if they can be reached. */

@@ -48,13 +48,16 @@ class CredentialLoader {
   }
 
   async loadIfChanged(): Promise<void> {
-    const { isLoaded } = this.#deps.access
-    const version = `${isLoaded} ${getFilesVersion(this.paths)}`
-    if (version === this.#loadedVersion) return
+    const { access } = this.#deps
+    const wasSettled = access.areTokensSettled
+    const filesVersion = getFilesVersion(this.paths)
+    if (`${wasSettled} ${filesVersion}` === this.#loadedVersion) return
 
+    // A renewal may begin or be undone while the files are read, so the tokens must be settled before and after.
     const sessions = await this.#load()
-    if (isLoaded) await this.#endOrphans(sessions)
-    this.#loadedVersion = version
+    const isSettled = wasSettled && access.areTokensSettled
+    if (isSettled) await this.#endOrphans(sessions)
+    this.#loadedVersion = `${isSettled} ${filesVersion}`
   }
 
   async #load(): Promise<StoredSession[]> {

@@ -1,8 +1,10 @@
 import { existsSync } from 'node:fs'
+import { isAloneWithoutRecords, OrderClient } from '@bazaar/client'
 import { rotateAdminToken } from '@bazaar/cluster'
 import {
   BazaarError,
   maxGracePeriodSeconds,
+  maxReplicas,
   ownerTokenName,
   pollUntil,
   type TokenPermission,
@@ -31,12 +33,13 @@ import {
 
 const actions = ['add', 'list', 'remove', 'renew'] as const
 
-/** How long the command waits for a running shop to save a change: on a single server, and if others need it. */
+/** How long the command waits for a running shop to save a change, and how much longer if other servers need it. */
 const saveTimeoutMs = 2000
-const shareTimeoutMs = 8000
+const shareTimeoutMs = 6000
 
 /** A frontend has the number of its node. */
 const frontendNames = Array.from({ length: 9 }, (_, index) => `frontend-${index + 1}`)
+const replicaNames = Array.from({ length: maxReplicas }, (_, index) => `order-${index + 1}`)
 
 const backupNotice =
   'Save the new token, and keep the old one: only the old one unlocks the secrets in your existing backups.\n' +
@@ -108,11 +111,13 @@ async function removeEverywhere(dataDirectory: string, name: string): Promise<vo
 
 /** Lets a script use a new token on any server right away. Returns false if other servers may not know the change. */
 async function waitUntilShared(dataDirectory: string, name: string): Promise<boolean> {
-  const isMultiServer = isMultiServerDirectory(dataDirectory)
   const isSaved = async () => (await findWaitingChanges(dataDirectory, name)).length === 0
-  if (isRunning(dataDirectory)) await pollUntil(isSaved, isMultiServer ? shareTimeoutMs : saveTimeoutMs)
+  const waitUntilSaved = async (timeoutMs: number) =>
+    isRunning(dataDirectory) ? (await pollUntil(isSaved, timeoutMs)) !== null : isSaved()
+  if ((await waitUntilSaved(saveTimeoutMs)) || !isMultiServerDirectory(dataDirectory)) return true
 
-  return !isMultiServer || isSaved()
+  const replicas = replicaNames.map(replica => new OrderClient(socketPath(dataDirectory, replica)))
+  return (await isAloneWithoutRecords(replicas)) || waitUntilSaved(shareTimeoutMs)
 }
 
 async function findWaitingChanges(dataDirectory: string, name: string): Promise<TokenChange[]> {
