@@ -37,7 +37,7 @@ groups:
         labels: { severity: warning }
         annotations: { summary: "{{ $labels.process }} is down. Orders fail if most order replicas are down." }
       - alert: BazaarRestarting
-        expr: resets(process_uptime_seconds[10m]) > 3
+        expr: resets(process_uptime_seconds{job="bazaar"}[10m]) > 3
         labels: { severity: warning }
         annotations: { summary: "{{ $labels.process }} restarted {{ $value }} times in ten minutes. Check its log." }
       - alert: BazaarDiskFull
@@ -101,9 +101,12 @@ groups:
         labels: { severity: warning }
         annotations: { summary: "{{ $labels.process }} is {{ $value }} log entries behind and isn't catching up." }
       - alert: BazaarFailing
+        # A short outage raises the rate for as long as the range, so the range must be well below `for`.
         expr: >-
           sum without (process, http_request_method, http_route, http_response_status_code)
-          (rate(http_server_request_duration_seconds_count{http_response_status_code=~"5..",http_route!="/ready"}[5m])) > 0.1
+          (rate(http_server_request_duration_seconds_count{
+            job="bazaar",http_response_status_code=~"5..",http_route!="/ready"
+          }[2m])) > 0.1
         for: 5m
         labels: { severity: warning }
         annotations: { summary: "Requests are failing at a rate of {{ $value | humanize }} per second." }

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { startCluster } from '@bazaar/cluster'
-import t from 'tap'
+import t, { type Test } from 'tap'
 import { assertShape } from '../support/assert-shape.ts'
 import { findFreePort } from '../support/free-port.ts'
 import { LossyProxy } from '../support/lossy-proxy.ts'
@@ -59,6 +59,7 @@ for (const [program, file] of [
 }
 
 const prometheusSkipReason = spawnSync('prometheus', ['--version']).error !== undefined && 'prometheus is not installed'
+const { panels } = JSON.parse(readFileSync(join(root, 'docs/grafana.json'), 'utf8')) as Dashboard
 
 t.test('Prometheus scrapes the metrics and alerts when a replica is down', { skip: prometheusSkipReason }, async t => {
   const rulesPath = join(root, 'docs/prometheus-rules.yml')
@@ -116,10 +117,9 @@ t.test('Prometheus scrapes the metrics and alerts when a replica is down', { ski
   const hasNoAlerts = async () => (await queryPrometheus('alerts')).alerts?.length === 0
   t.ok(await waitFor('a healthy shop to have no alerts', hasNoAlerts))
 
-  const { panels } = JSON.parse(readFileSync(join(root, 'docs/grafana.json'), 'utf8')) as Dashboard
   for (const { title, targets } of panels.filter(({ title }) => title !== 'Failed requests')) {
     for (const { expr } of targets) {
-      const query = expr.replaceAll(/\$(instance|shop)/g, '.*').replaceAll('$__rate_interval', '1m')
+      const query = fillVariables(expr)
       const hasData = async () =>
         (await queryPrometheus(`query?query=${encodeURIComponent(query)}`)).result?.[0] !== undefined
       t.ok(await waitFor(`data in the dashboard panel "${title}"`, hasData))
@@ -145,6 +145,64 @@ t.test('Prometheus scrapes the metrics and alerts when a replica is down', { ski
   for (const name of otherReplicas) await cluster.resume(name)
 })
 
+t.test('a server keeps its dashboard row through an outage and an upgrade', { skip: prometheusSkipReason }, async t => {
+  const expr = fillVariables(panels.find(({ title }) => title === 'Servers')?.targets[0]?.expr ?? '')
+  const frontend = 'job="bazaar",instance="a",process="frontend-1"'
+
+  assertQueries(t, {
+    interval: '1m',
+    input_series: [
+      { series: 'up{job="bazaar",instance="a"}', values: '1 0 1 1' },
+      { series: `bazaar_ready{${frontend}}`, values: '1 stale 0 1' },
+      { series: `bazaar_build_info{${frontend},version="1.3.0"}`, values: '1 stale' },
+      { series: `bazaar_build_info{${frontend},version="1.4.0"}`, values: '_ _ 1 1' },
+    ],
+    promql_expr_test: [1, -1, 0, 1].map((value, minute) => ({
+      expr,
+      eval_time: `${minute}m`,
+      exp_samples: [{ labels: '{instance="a"}', value }],
+    })),
+  })
+})
+
+t.test("the dashboard ignores other programs' metrics", { skip: prometheusSkipReason }, async t => {
+  const queries = panels.flatMap(({ targets }) => targets.map(({ expr }) => fillVariables(expr)))
+  const commonMetrics = new Set(queries.join(' ').match(/\b(?!bazaar_)\w+(?=\{)/g))
+  const labels = 'job="wiki",http_request_method="POST",http_route="/orders",http_response_status_code="503",le="+Inf"'
+
+  assertQueries(t, {
+    interval: '15s',
+    input_series: [...commonMetrics].map(name => ({ series: `${name}{${labels}}`, values: '0+1x8' })),
+    promql_expr_test: queries.map(expr => ({ expr, eval_time: '2m', exp_samples: [] })),
+  })
+})
+
+t.test("no number on the dashboard has Grafana's default threshold, which turns it red at 80", async t => {
+  const titles = panels
+    .filter(({ type, fieldConfig }) => type === 'stat' && fieldConfig.defaults.thresholds === undefined)
+    .map(({ title }) => title)
+  t.strictSame(titles, [])
+})
+
+/** Replaces Grafana's variables, as if all shops and servers were selected. */
+function fillVariables(query: string): string {
+  return query.replaceAll(/\$(instance|shop)/g, '.*').replaceAll('$__rate_interval', '1m')
+}
+
+/** Runs one test group in the format of `promtool test rules`. */
+function assertQueries(t: Test, group: object): void {
+  const path = join(directory, 'queries.yml')
+  writeFileSync(path, JSON.stringify({ tests: [group] }))
+
+  const { status, stdout, stderr } = spawnSync('promtool', ['test', 'rules', path], { encoding: 'utf8' })
+  t.equal(status, 0, 'each query has the expected result', { output: stdout + stderr })
+}
+
 interface Dashboard {
-  panels: { title: string; targets: { expr: string }[] }[]
+  panels: {
+    title: string
+    type: string
+    fieldConfig: { defaults: { thresholds?: object } }
+    targets: { expr: string }[]
+  }[]
 }
