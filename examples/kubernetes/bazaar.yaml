@@ -25,18 +25,21 @@ spec:
         runAsUser: 1000
         runAsGroup: 1000
         seccompProfile: { type: RuntimeDefault }
+      # During a rollout, matchLabelKeys leaves out the old pods. Counting them could put two new ones on one node.
       topologySpreadConstraints:
         - topologyKey: kubernetes.io/hostname
           maxSkew: 1
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels: { app: bazaar }
+          matchLabelKeys: [pod-template-hash]
         # Delete this constraint if your nodes have no zone label, or the scheduler ignores the one above too.
         - topologyKey: topology.kubernetes.io/zone
           maxSkew: 1
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels: { app: bazaar }
+          matchLabelKeys: [pod-template-hash]
       containers:
         - name: bazaar
           # Change this to a released image, or to your own build of Containerfile.

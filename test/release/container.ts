@@ -6,7 +6,7 @@ import t, { type Test } from 'tap'
 import { type ComposeService, resolveCompose, toRunOptions } from '../support/compose.ts'
 import { findMissingPrograms, repoRoot, run } from '../support/exec.ts'
 import { findFreePort } from '../support/free-port.ts'
-import { passesProbe, readManifest, toPodOptions } from '../support/kubernetes.ts'
+import { passesProbe, readManifest, readRestorePod, toPodOptions } from '../support/kubernetes.ts'
 import { packOnce } from '../support/npm-pack.ts'
 import { postgresSkipReason, ReplicatedPostgresServer } from '../support/postgres.ts'
 import { sharedOwnerToken } from '../support/postgres-servers.ts'
@@ -215,6 +215,7 @@ t.test('the parts of the Kubernetes manifest fit together', async t => {
       ['topology.kubernetes.io/zone', labels],
     ],
   )
+  for (const { matchLabelKeys } of pod.topologySpreadConstraints) t.strictSame(matchLabelKeys, ['pod-template-hash'])
 
   const { ports, startupProbe, livenessProbe, readinessProbe } = container
   const imagePort = /BAZAAR_PORT=(\d+)/.exec(readFileSync(join(repoRoot, 'Containerfile'), 'utf8'))?.[1]
@@ -223,6 +224,19 @@ t.test('the parts of the Kubernetes manifest fit together', async t => {
 
   const { periodSeconds, failureThreshold } = readinessProbe
   t.equal(periodSeconds * (failureThreshold - 1), 15, 'seconds of an outage that readiness tolerates')
+})
+
+t.test("the Kubernetes pod for restoring has the servers' Secret and restrictions", async t => {
+  const { pod, container } = readManifest()
+  const { metadata, spec } = readRestorePod()
+  const { env, securityContext, volumeMounts } = container
+
+  t.equal(metadata.labels, undefined, 'the Service sends it no requests')
+  t.hasStrict(spec, {
+    enableServiceLinks: false,
+    securityContext: pod.securityContext,
+    containers: [{ env: env.filter(({ valueFrom }) => valueFrom), securityContext, volumeMounts }],
+  })
 })
 
 async function testPods(t: Test): Promise<void> {

@@ -26,11 +26,17 @@ interface Container {
   readonly volumeMounts: { mountPath: string }[]
 }
 
+interface SpreadConstraint {
+  readonly topologyKey: string
+  readonly labelSelector: { matchLabels: Record<string, string> }
+  readonly matchLabelKeys: string[]
+}
+
 interface Pod {
   readonly enableServiceLinks: boolean
   readonly terminationGracePeriodSeconds: number
   readonly securityContext: { runAsUser: number; runAsGroup: number }
-  readonly topologySpreadConstraints: { topologyKey: string; labelSelector: { matchLabels: Record<string, string> } }[]
+  readonly topologySpreadConstraints: SpreadConstraint[]
   readonly containers: [Container]
 }
 
@@ -44,6 +50,10 @@ export function readManifest() {
   const { metadata, spec: pod } = (deployment as Deployment).spec.template
 
   return { deployment, service, disruptionBudget, labels: metadata.labels, pod, container: pod.containers[0] }
+}
+
+export function readRestorePod() {
+  return parseYaml(readRepoFile('examples/kubernetes/restore.yaml')) as Deployment['spec']['template']
 }
 
 /** Translates a pod's environment, volumes and limits to options of `podman run`. Each call creates new volumes. */
