@@ -1,5 +1,6 @@
 import { shopSettings, toEnvVarName } from '@bazaar/contract'
 import { CommandLineError } from '../terminal/command.ts'
+import { isWithinEditDistance } from '../terminal/edit-distance.ts'
 
 /** Variables that belong to other commands or to Kubernetes, so `bazaar up` doesn't warn about them. */
 const ignoredVariablePattern = /^BAZAAR_(?:URL|TOKEN|CALLED|SOAK|STRIPE_URL|SERVICE_\w+|PORT_\w+)$/
@@ -25,19 +26,4 @@ export function checkEnvironmentVariables(names: readonly string[]): void {
   }
 
   if (unknownNames.length > 0) console.error(`bazaar: ignoring unknown variables: ${unknownNames.join(', ')}`)
-}
-
-/** Whether two strings differ by at most `maxEdits` missing, extra, wrong, or swapped letters. */
-function isWithinEditDistance(a: string, b: string, maxEdits: number): boolean {
-  if (a === b) return true
-  if (maxEdits === 0) return false
-  if (a[0] === b[0]) return isWithinEditDistance(a.slice(1), b.slice(1), maxEdits)
-
-  const isSwapped = a[0] === b[1] && a[1] === b[0]
-  return (
-    isWithinEditDistance(a.slice(1), b.slice(1), maxEdits - 1) ||
-    isWithinEditDistance(a.slice(1), b, maxEdits - 1) ||
-    isWithinEditDistance(a, b.slice(1), maxEdits - 1) ||
-    (isSwapped && isWithinEditDistance(a.slice(2), b.slice(2), maxEdits - 1))
-  )
 }

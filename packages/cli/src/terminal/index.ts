@@ -2,6 +2,7 @@
 
 export * from './child-process.ts'
 export * from './command.ts'
+export { isWithinEditDistance } from './edit-distance.ts'
 export * from './format.ts'
 export * from './options.ts'
 export * from './progress-bar.ts'
