@@ -313,3 +313,34 @@ t.test('only a deployment prints the sign-in code', async t => {
     t.equal(account.output.includes(code), true)
   }
 })
+
+t.test('a misspelled key on the command line stops every command, and the error names the right one', async t => {
+  createAccount()
+  for (const [typo, key] of [
+    ['order', 'orders'],
+    ['instance-type', 'instanceType'],
+    ['INSTANCE_TYPES', 'instanceType'],
+    ['AMI', 'ami'],
+    ['domian', 'domain'],
+    ['prt', 'port'],
+    ['Stock', 'stock'],
+    ['stck', 'stack or stock'],
+  ]) {
+    const error = await synthesize({ isDeploying: false, context: { [typo]: 'x' } }).catch(error => error)
+    t.equal(error.message, `unknown context key ${typo}; did you mean ${key}?`)
+  }
+})
+
+t.test("the CDK's and the user's own keys pass", async t => {
+  createAccount()
+  const context = { stage: 'x', api: 'x', costCenter: 'x', 'instance:type': 'x', stack: 'Bazaar', stock: '5' }
+  t.equal((await synthesize({ context })).errors, '')
+})
+
+t.test('a saved misspelled key blocks a deployment, but leaves a stack for cdk destroy', async t => {
+  createAccount().context = { order: 'token' }
+  for (const startedBy of ['npx', 'global', 'bazaar']) {
+    const { errors } = await synthesize({ startedBy })
+    t.match(errors, /^unknown context key order; did you mean orders\?\n.*cdk\.context\.json/, startedBy)
+  }
+})
