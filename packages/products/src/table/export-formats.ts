@@ -61,6 +61,9 @@ export function normalizeHeader(header: string): string {
   return letters.replaceAll(/\d+/g, '#').replaceAll(/[^\p{L}#?]/gu, '')
 }
 
+/** Words are spelled as by `normalizeHeader`. It drops the spaces, so compounds such as `Lagermenge` match too. */
+export const anyOf = (words: string): string => `(?:${words.trim().split(/\s+/).join('|')})`
+
 /**
  * For each product field, the headers that people use in handmade lists, in seven languages. Earlier entries win.
  * An entry such as `name+title` matches the column `name`, but only if the file also has a column `title`.

@@ -5,16 +5,14 @@
 import { currencyCodes, parseAmount } from '../model/amount.ts'
 import { parseWholeNumber } from '../model/cell-values.ts'
 import { findUnknownColumns, type HeaderMapping } from './columns.ts'
-import { normalizeHeader } from './export-formats.ts'
+import { anyOf, normalizeHeader } from './export-formats.ts'
+import { splitPriceCell, taxRatePattern, withoutTax, withTax } from './tax-words.ts'
 
 /** Also limits how long the patterns can backtrack. */
 const maxHeadingLetters = 48
 
 /** A larger number is more likely a barcode than a stock level. */
 const maxLikelyStock = 99_999
-
-/** Words are spelled as by `normalizeHeader`. It drops the spaces, so compounds such as `Lagermenge` match too. */
-const anyOf = (words: string): string => `(?:${words.trim().split(/\s+/).join('|')})`
 
 const sharedWords = `current(?:ly)? actual(?:es)? aktuell(?:er?)? actuel(?:le|e)? attual[ei] atua(?:l|is) huidige?
   variant products? produkt artikel produit producto prodotto produto of in im en de du del di do em`
@@ -37,14 +35,6 @@ const priceWord = anyOf(`${sharedWords} ${priceNoun} selling sell sales retail r
   item each per(?:unit|item|piece|stuk) shop store online web(?:shop|site)? customer consumer our verkaufs laden end
   kunden einzel stuck (?:pro|je)stuck vente public unitaire detail alunite boutique venta (?:al|ao)?publico unitario
   porunidade? tienda vendita (?:al)?pubblico aldettaglio venda varejo loja verkoop winkel consumenten stuks?`)
-
-const tax = anyOf('vat gst tax(?:es)? mwst ust (?:mehrwert)?steuern? tva iva btw impuestos impostos tasse')
-
-const withTax = anyOf(`(?:inc|in[ck]l(?:uding|usive(?:of)?|usief)?|with|mit|avec|con|com|met)${tax}
-  ${tax}(?:incl?|included|inclusive|inclus[aeo]?|incluidos?|comprise|compresa) gross brutt?o ttc tvac ivato lordo`)
-
-const withoutTax = anyOf(`(?:exc?|e[xs][ck]l(?:uding|usive(?:of)?|usief)?|without|before|plus|ohne|zzgl)${tax}
-  (?:hors|sans|sin|senza|sem|zonder)${tax} ${tax}(?:excl|excluded|exclusive|esclus[ae]|excluido) nett?o net ht htva`)
 
 /** A heading that ends in `in` counts deliveries, except for `en main`. */
 const stockPattern = new RegExp(`^(?=.*${stockNoun})${stockWord}+(?<![^a]in)$`)
@@ -80,7 +70,7 @@ const otherNumberPattern = new RegExp(
 const isCurrency = (word: string): boolean => currencyCodes.has(word) || /^(?:euros?|eur|usd|gbp|\p{Sc})$/iu.test(word)
 
 function toLetters(heading: string): string {
-  const text = heading.replace(/\d[\d.,]{0,4} ?%/, '').replaceAll(/\p{L}+/gu, word => (isCurrency(word) ? '' : word))
+  const text = heading.replace(taxRatePattern, '').replaceAll(/\p{L}+/gu, word => (isCurrency(word) ? '' : word))
   const letters = normalizeHeader(text)
   return letters.length > maxHeadingLetters ? '' : letters
 }
@@ -103,12 +93,13 @@ export function mapLongHeading(
 ): boolean {
   if (mapping.columns[field].length > 0) return false
 
+  const isNumber = (text: string) => parseAmount(field === 'price' ? splitPriceCell(text).amount : text, null) !== null
   const findMatches = (pattern: RegExp) =>
     findUnknownColumns(headers, mapping)
       .filter(column => pattern.test(toLetters(headers[column] ?? '')))
       .filter(column => !lookalikePattern.test(toLetters(headers[column] ?? '')))
       .filter(column => field === 'price' || !isMoneyHeading(headers[column]))
-      .filter(column => holdsMostly(dataRows, column, text => parseAmount(text, null) !== null))
+      .filter(column => holdsMostly(dataRows, column, isNumber))
 
   const patterns = field === 'price' ? pricePatterns : [stockPattern]
   const matches = patterns.map(findMatches).find(columns => columns.length > 0)

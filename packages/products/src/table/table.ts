@@ -24,6 +24,7 @@ import type { ProductField } from './export-formats.ts'
 import { mapExportIds } from './export-ids.ts'
 import { assertKnownLayout, mapTranslatedWooCommerce } from './layouts.ts'
 import { findLikelyStockHeadings, mapLongHeading, pickLikelyHeadings } from './long-headings.ts'
+import { splitPriceCell } from './tax-words.ts'
 import { mapYesNoColumns } from './yes-no-columns.ts'
 
 /** How many rows are searched for the header row. A table may have a title and a date above it. */
@@ -197,7 +198,7 @@ function createMissingColumnError(
 /** Whether most of a column's values could be prices or titles. A column of only zeros and ones is a yes or no. */
 function valuesFit(field: 'price' | 'title', cells: readonly string[]): boolean {
   const values = cells.filter(text => text !== '')
-  const isAmount = (text: string) => parseAmount(text, null) !== null
+  const isAmount = (text: string) => parseAmount(splitPriceCell(text).amount, null) !== null
   if (field === 'price') {
     const isYesOrNo = values.length > 1 && values.every(text => /^'?-?[01]$/.test(text))
     return !isYesOrNo && values.filter(isAmount).length > values.length / 2
@@ -269,11 +270,13 @@ function createRow(
     return decodeHtmlEntities(isEscaped ? decodeWooCommerceLines(text, lineBreak) : text)
   }
   const readCell = (field: ProductField | null, column: number): string => {
-    const cell = priceAt && /price$/i.test(field ?? '') ? priceAt(index, column) : cells[column]
+    const isPrice = /price$/i.test(field ?? '')
+    const cell = priceAt && isPrice ? priceAt(index, column) : cells[column]
     const text = readText(cell, field === 'manufacturer' || field === 'safety' ? '\n' : ' ')
     if (keywordFields.has(field)) return normalizeKeyword(text)
 
-    return isEscaped || field === 'attribute' ? decodeWooCommerceCommas(text) : text
+    const value = isEscaped || field === 'attribute' ? decodeWooCommerceCommas(text) : text
+    return isPrice ? splitPriceCell(value).amount : value
   }
   const getAll = (field: ProductField) => columns[field].map(column => readCell(field, column))
 

@@ -1,5 +1,6 @@
 import { isNoOrZero, normalizeKeyword, yesPattern } from '../model/cell-values.ts'
 import { type ColumnIndexes, findUnknownColumns, type HeaderMapping } from './columns.ts'
+import { isCustomFieldHeading } from './custom-headings.ts'
 import { normalizeHeader, type ProductField } from './export-formats.ts'
 
 /** The words of yes/no headings in seven languages, in lowercase and without accents. */
@@ -84,9 +85,9 @@ export function mapYesNoColumns(
   const unknown = findUnknownColumns(headers, mapping)
   const getCells = (column: number) => dataRows.map(cells => cells[column] ?? '')
 
-  columns.tracked = unknown.filter(
-    column => readUntrackedAnswer(headers[column] ?? '') !== null && isYesNoColumn(getCells(column)),
-  )
+  columns.tracked = unknown
+    .filter(column => !isCustomFieldHeading(headers[column] ?? ''))
+    .filter(column => readUntrackedAnswer(headers[column] ?? '') !== null && isYesNoColumn(getCells(column)))
   if (getKnownVisibilityColumns(headers, columns).length === 0) {
     columns.shown = pickVisibilityColumns(unknown, headers, getCells)
   }
