@@ -423,8 +423,8 @@ t.test('deploy parses its arguments and rejects unknown ones', async t => {
     commandArgs: ['--clients', '9'],
   })
   t.strictSame(parseDeployOptions(['bench', '--clients', '9']).context, {})
-  t.throws(() => parseDeployOptions(['statsu']), /unknown command "deploy statsu": use one of status, login, logs/)
-  t.throws(() => parseDeployOptions(['--prot', '80']), /Unknown option '--prot'; valid options: --stack/)
+  t.throws(() => parseDeployOptions(['statsu']), /unknown command "deploy statsu"; did you mean status\?/)
+  t.throws(() => parseDeployOptions(['--prot', '80']), /Unknown option '--prot'; did you mean --port\?/)
   t.throws(() => parseDeployOptions(['logs', '--lines', '0']), /--lines must be an integer 1..10000, got "0"/)
 })
 

@@ -89,7 +89,7 @@ t.test('up -d and login print links that sign the owner in once, and that stay o
   })
   assertShape(t, await run(['login', '--data', 'none']), {
     status: 1,
-    stderr: /no shop is running in .*none; start it/,
+    stderr: /no shop is running in .*none; there's no shop data there/,
   })
 })
 

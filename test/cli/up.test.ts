@@ -313,7 +313,8 @@ t.test('pausing the terminal with Ctrl-S does not block the shop', { skip: skipW
     screen += chunk
   })
   await waitFor('the banner is complete', () => screen.includes('stop:'))
-  t.match(screen, /page: +http:\/\/127\.0\.0\.1:\d+\/shop#code=[\w-]{32}\s/, 'the banner has a one-time sign-in link')
+  t.match(screen, /admin: +http:\/\/127\.0\.0\.1:\d+\/shop#code=[\w-]{32}\s/, 'the banner has a one-time sign-in link')
+  t.match(screen, /token: in \S.*admin-token/)
 
   const getCatalogPid = async () => {
     const catalog = (await fetchStatus('small')).processes.find(({ name }) => name === 'catalog-1')
@@ -417,7 +418,7 @@ async function testRejections(t: Test, up: UpProcess): Promise<void> {
       1,
       /products\.json:\n +product 1: the price is missing\n$/,
     ],
-    [['up', '--prot', '0'], 2, /Unknown option '--prot'/],
+    [['up', '--prot', '0'], 2, /Unknown option '--prot'; did you mean --port\?/],
     [['up', '--replicas', '2'], 2, /must be an odd integer/],
     [['up', '--replicas', '5'], 2, /--replicas must be 3 to match the shop in .* got 5$/m],
     [['up', '--port', 'no', '--data', 'none'], 2, /--port must be an integer/],
@@ -427,7 +428,10 @@ async function testRejections(t: Test, up: UpProcess): Promise<void> {
     [['kill', ''], 2, /choose one of leader, order-1/],
     [['status', '--data', 'file'], 1, /no shop is running in .*file/],
     [['resume', 'order-1'], 1, /order-1 is not paused/],
-    [['sell'], 2, /unknown command "sell"/],
+    [['sell'], 2, /unknown command "sell"; see .* --help/],
+    [['stauts'], 2, /unknown command "stauts"; did you mean status\?/],
+    [['down', '--data', 'none'], 1, /none; there's no shop data there, so pass your shop's directory with --data\n$/],
+    [['status', '--data', 'file/data'], 1, /there's no shop data there/],
   ]
 
   for (const [args, status, reason] of cases) {
@@ -435,6 +439,9 @@ async function testRejections(t: Test, up: UpProcess): Promise<void> {
   }
 
   t.equal((await fetchStatus()).processes.filter(({ state }) => state === 'up').length, 5, 'the shop was not disturbed')
+  const detached = await runBazaar('up', '-d', '--port', port, '--data', 'other/data', '--products', 'none')
+  assertShape(t, detached, { status: 1, stdout: /port is in use/ })
+  t.notOk(existsSync(join(directory, 'other')), 'a refused start leaves no directory')
   t.notOk(existsSync(join(directory, 'none')), 'a usage error creates no directory')
   t.equal(statSync(join(directory, 'data/supervisor.sock')).mode & 0o777, 0o600)
 }

@@ -96,7 +96,8 @@ t.test('the npm package installs and runs in a new project', { skip }, async t =
     const bazaar = (...args: string[]) => run('npx', ['--no', '--', 'bazaar', ...args], asUser())
     await Promise.all([
       t.resolveMatch(bazaar('--help'), /^Bazaar is a self-hosted/),
-      t.rejects(bazaar('status'), /start it with: npx --no -- bazaar up --data /),
+      t.rejects(bazaar('status'), /pass your shop's directory with --data/),
+      t.rejects(bazaar('stop'), /use: npx --no -- bazaar down/),
       t.rejects(bazaar('test'), /test needs the source code.* clone the repository/),
       t.rejects(bazaar('deploy'), /deploy needs the source code.* clone the repository/),
       t.rejects(bazaar('bench', '--plot', 'a.svg'), /run "npm install @observablehq\/plot linkedom"/),

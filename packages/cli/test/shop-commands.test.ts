@@ -80,6 +80,15 @@ t.test('orders lists the newest 50 with the oldest first, but --csv exports all 
   t.equal(statSync(`${data}/orders.csv`).mode & 0o777, 0o600)
 })
 
+t.test('orders tells a return from a sale', async t => {
+  const { run } = await startShopWithOrders(t, [createOrder(1, { type: 'buy' }), createOrder(2, { type: 'sell' })])
+  const rows = await run(ordersCommand)
+  t.strictSame(
+    rows.map(row => row.split(' | ')[3]),
+    ['state', 'placed', 'return'],
+  )
+})
+
 t.test('orders passes each filter on to the shop', async t => {
   const { requests, run } = await startShopWithOrders(t, [])
   const newest = Number.MAX_SAFE_INTEGER
@@ -169,7 +178,7 @@ t.test("sales shows products, adjustments, and the totals that aren't zero, in a
 
   t.strictSame(await run(salesCommand, '--from', 'yesterday'), [
     'sold from 2026-12-20 to 2026-12-21: charged 31.30, refunded 6.00, tax 1.50',
-    'product | sold | returned | total EUR | refund',
+    'product | sold | returned | total EUR | value of returns',
     '=Mug | 3 | 1 | 24.30 | 8.10',
     'product total | 24.30 | 8.10',
     'Post | 5.00',
@@ -276,19 +285,38 @@ t.test("login --url keeps the URL's path, and explains a rejected token", async 
   await t.rejects(run(loginCommand, '--url', `${url}/south`), /ADMIN_TOKEN isn't the owner's token/)
 })
 
-t.test('kill, pause and resume pass on their action and --hold, and name the process that was meant', async t => {
-  const routes = ['kill', 'pause', 'resume'].map(action => [`POST /processes/leader/${action}`, { name: 'order-2' }])
+t.test('kill and pause pass on their action and --hold, and name the process that was meant', async t => {
+  const routes = ['kill', 'pause'].map(action => [`POST /processes/leader/${action}`, { name: 'order-2' }])
   const { requests, run } = await startFakeShop(t, Object.fromEntries(routes))
 
   for (const [command, flags, action, message] of [
     [killCommand, [], 'kill', /^order-2 killed$/],
     [killCommand, ['--hold'], 'kill?hold', /^order-2 killed; .* start order-2 --data/],
     [pauseCommand, [], 'pause', /^order-2 paused$/],
-    [resumeCommand, [], 'resume', /^order-2 resumed$/],
   ]) {
     assertShape(t, await run(command, 'leader', ...flags), [message])
     t.strictSame(requests, [`POST /processes/leader/${action}`])
   }
+})
+
+t.test('resume leader resumes the paused replica, unless there are none or several', async t => {
+  let paused = ['order-2', 'catalog-1']
+  const describe = (name: string) => ({ name, state: paused.includes(name) ? 'paused' : 'up' })
+  const { run } = await startFakeShop(t, {
+    'GET /status': () => ({
+      leader: 'order-1',
+      processes: ['order-1', 'order-2', 'order-3', 'catalog-1'].map(describe),
+    }),
+    'POST /processes/order-2/resume': { name: 'order-2' },
+  })
+  t.strictSame(await run(resumeCommand, 'leader'), ['order-2 resumed'])
+
+  paused = ['order-2', 'order-3']
+  await t.rejects(run(resumeCommand, 'leader'), { reason: 'WRONG_STATE', message: /choose one of order-2, order-3$/ })
+  t.strictSame(await run(resumeCommand, 'order-2'), ['order-2 resumed'])
+
+  paused = []
+  await t.rejects(run(resumeCommand, 'leader'), { reason: 'WRONG_STATE', message: 'no replica is paused' })
 })
 
 t.test('a rolling restart takes the leader after its followers, and none while a replica is down', async t => {

@@ -102,7 +102,7 @@ t.test('an option beats its variable, which beats the default, and nothing is si
 
   t.match(parse(), 'NAME is required')
   t.equal(parse('a', 'b'), 'unexpected argument "b"')
-  t.match(parse('a', '--dry'), 'valid options: --dry-run, --data')
+  t.match(parse('a', '--dry'), 'did you mean --dry-run?')
   t.equal(parse('a', '--data=b', '--data=c'), '--data can only be specified once')
   t.match(parse('a', '--data', '--dry-run'), '--data needs a value')
   t.throws(

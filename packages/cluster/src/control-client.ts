@@ -2,9 +2,9 @@ import { once } from 'node:events'
 import { get } from 'node:http'
 import { resolve } from 'node:path'
 import { pollUntil } from '@bazaar/contract'
-import { socketPath } from '@bazaar/data-directory'
+import { pathExists, socketPath } from '@bazaar/data-directory'
 import { type ActionRunner, actionTimeoutMs, type ClusterControl, createClusterControl } from './control.ts'
-import { controlSocketName, listReplicaDirectories, nodeControlSocketName } from './data-directory.ts'
+import { controlSocketName, listReplicaDirectories, nodeControlSocketName, nodeFilePath } from './data-directory.ts'
 import { ClusterError, type ControlError } from './errors.ts'
 import { formatShopCommand } from './shell.ts'
 import { calculateReadyTimeoutMs, createStartupTimeout, readProcStat } from './startup-timeout.ts'
@@ -117,6 +117,15 @@ export async function withRestartLock(dataDir: string, work: (signal: AbortSigna
   await work(lock.signal).finally(() => request.destroy())
 }
 
+/** In a directory without a shop's data, `up` would create a second shop instead of starting the user's own. */
+function adviseOnMissingShop(dataDir: string): string {
+  const hasShop =
+    pathExists(dataDir) && (pathExists(nodeFilePath(dataDir)) || listReplicaDirectories(dataDir).length > 0)
+  return hasShop
+    ? `start it with: ${formatShopCommand(dataDir, 'up')}`
+    : "there's no shop data there, so pass your shop's directory with --data"
+}
+
 async function callSupervisor(
   dataDir: string,
   socketName: string,
@@ -126,10 +135,7 @@ async function callSupervisor(
   const request = sendProcessRequest(socketPath(dataDir, socketName), path, { method, timeoutMs: actionTimeoutMs })
   const { status, body } = await request.catch(error => {
     if (!notRunningCodes.includes(error.cause?.code)) throw error
-    throw new ClusterError(
-      'NOT_RUNNING',
-      `no shop is running in ${dataDir}; start it with: ${formatShopCommand(dataDir, 'up')}`,
-    )
+    throw new ClusterError('NOT_RUNNING', `no shop is running in ${dataDir}; ${adviseOnMissingShop(dataDir)}`)
   })
   if (status === 200) return body
 

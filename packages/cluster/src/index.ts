@@ -13,6 +13,7 @@ export {
   replicaLogPath,
   resolveOrderAccess,
   rotateAdminToken,
+  seedProductsPath,
 } from './data-directory.ts'
 export { ClusterError, type ClusterErrorReason } from './errors.ts'
 export { fetchKeptFormat } from './kept-format.ts'

@@ -51,7 +51,8 @@ function connectToReplicas(dataDirectory: string): Map<string, OrderClient> {
   // A shop that uses PostgreSQL doesn't store its replica count, so fall back to counting directories.
   const replicaCount = readStoredReplicaCount(dataDirectory) ?? listReplicaDirectories(dataDirectory).length
   const names = getProcessNames('order', replicaCount)
-  if (names.length === 0) throw new ClusterError('NOT_RUNNING', `no shop found in ${dataDirectory}`)
+  if (names.length === 0)
+    throw new ClusterError('NOT_RUNNING', `no shop found in ${dataDirectory}; pass your shop's directory with --data`)
 
   return new Map(names.map(name => [name, new OrderClient(socketPath(dataDirectory, name))]))
 }

@@ -3,6 +3,7 @@ import { shopSettings, toFlagName } from '@bazaar/contract'
 import { booleanOption, CommandLineError, parseArguments, stringOption } from '../terminal/command.ts'
 import { formatHelpSections, formatHelpTable, type HelpRow, type OptionGroups } from '../terminal/help-table.ts'
 import { parseIntegerOption } from '../terminal/options.ts'
+import { suggestName } from '../terminal/suggestion.ts'
 
 export type DeployOptions = ReturnType<typeof parseDeployOptions>
 
@@ -76,8 +77,8 @@ export function parseDeployOptions(args: readonly string[]) {
   const hasCommand = !first.startsWith('-')
   const command = (hasCommand ? first : 'deploy') as keyof typeof commands
   if (!Object.hasOwn(commands, command)) {
-    const names = Object.keys(commands).slice(1).join(', ')
-    throw new CommandLineError(`unknown command "deploy ${first}": use one of ${names}`)
+    const names = [...Object.keys(commands).slice(1), 'check', 'units']
+    throw new CommandLineError(`unknown command "deploy ${first}"; ${suggestName(first, names)}`)
   }
 
   const commandLine = hasCommand ? rest : [...args]

@@ -13,7 +13,7 @@ import {
 import { withShopConnection } from '../shop/shop-connection.ts'
 import { confirmShop, describeShopPause, findShopPause } from '../shop/shop-pause.ts'
 import { booleanOption, CommandLineError, defineCommand, stringOption } from '../terminal/command.ts'
-import { dataOption, enterDataDirectory, parseChoiceOption, parseIntegerOption } from '../terminal/options.ts'
+import { dataOption, enterDataDirectory, parseAction, parseIntegerOption } from '../terminal/options.ts'
 
 /** Each webhook reads the order log separately, which costs a replica CPU time. */
 const maxWebhooks = 16
@@ -43,7 +43,7 @@ export const hooksCommand = defineCommand({
     ...dataOption,
   },
   async run({ args }) {
-    const action = parseChoiceOption('action', args.action ?? 'list', ['list', 'add', 'resume', 'remove'])
+    const action = parseAction(args.action ?? 'list', ['list', 'add', 'resume', 'remove'])
     const dataDirectory = enterDataDirectory(args.data)
     if (action === 'list') return listWebhooks(dataDirectory)
     if (action === 'remove') return removeWebhook(dataDirectory, args.url)

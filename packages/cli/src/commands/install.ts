@@ -40,12 +40,21 @@ export function installOptionalTools(name: keyof typeof optionalTools): void {
   console.error(`bazaar: installing ${label} (first use only)`)
   const installOptions = ['--frozen-lockfile', '--prefer-offline', '--filter', `@bazaar/${name}`]
   const args = ['--yes', readPnpmSpecifier(), '--dir', projectRoot, 'install', ...installOptions]
-  const { status, error } = spawnSync('npx', args, { stdio: ['ignore', process.stderr.fd, process.stderr.fd] })
-  if (error !== undefined) throw error
+  const status = runInstaller('npx', args)
   if (status !== 0) throw new Error(`failed to install ${label}: npx ${args.join(' ')} exited with status ${status}`)
 
   mkdirSync(join(projectRoot, '.bazaar'), { recursive: true })
   copyFileSync(lockfile, stamp)
+}
+
+/** Outside a terminal, pnpm prints a line for each step of its progress, so its output is shown only if it fails. */
+export function runInstaller(command: string, args: readonly string[]): number | null {
+  const target = process.stderr.isTTY ? process.stderr.fd : 'pipe'
+  const { status, error, output } = spawnSync(command, args, { stdio: ['ignore', target, target], encoding: 'utf8' })
+  if (error !== undefined) throw error
+
+  if (status !== 0) process.stderr.write(output.join(''))
+  return status
 }
 
 /** Returns the pinned package manager as `pnpm@VERSION`, without its integrity hash. */

@@ -134,7 +134,8 @@ function formatOrdersTable(orders: readonly OrderWithBuyer[], zone: ShopTimeZone
   const rows = orders.map(order => {
     const { number, createdAt, state, lines, total, buyer } = order
     const time = createdAt === null ? '–' : formatTime(createdAt)
-    const noteOrState = isShippingQueue ? formatShippingNote(order) : state
+    const stateLabel = order.type === 'sell' ? 'return' : state
+    const noteOrState = isShippingQueue ? formatShippingNote(order) : stateLabel
     const buyerCells = hasBuyers ? [buyer?.name ?? ''] : []
     return [String(number), time, ...buyerCells, noteOrState, formatAmount(total), lines.map(formatLineItem).join(', ')]
   })

@@ -16,6 +16,7 @@ import { booleanOption, CommandLineError, defineCommand, stringOption } from '..
 import { alignLeft, formatTextTable } from '../terminal/format.ts'
 import {
   dataOption,
+  parseAction,
   parseChoiceOption,
   parseIntegerOption,
   resolveOutputPath,
@@ -73,7 +74,7 @@ export const productsCommand = defineCommand({
 
     if (args.action === undefined)
       throw new CommandLineError('ACTION is required: import FILE, export FILE, or --low DAYS')
-    const action = parseChoiceOption('action', args.action, ['import', 'export'])
+    const action = parseAction(args.action, ['import', 'export'])
     if (args.file === undefined) {
       throw new CommandLineError(`FILE is required, for example: bazaar products ${action} products.csv`)
     }

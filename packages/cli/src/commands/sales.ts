@@ -115,7 +115,7 @@ function formatSalesTable(sales: Sales): string {
     'sold',
     'returned',
     currency === null ? 'total' : `total ${currency}`,
-    'refund',
+    'value of returns',
   ]
 
   const summary = `sold ${period}: charged ${formatAmount(charged)}${otherTotals}`

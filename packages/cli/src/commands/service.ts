@@ -31,7 +31,7 @@ import {
   stringOption,
 } from '../terminal/command.ts'
 import { shopOptionGroups } from '../terminal/help-table.ts'
-import { enterDataDirectory, parseIntegerOption } from '../terminal/options.ts'
+import { enterDataDirectory, parseAction, parseIntegerOption } from '../terminal/options.ts'
 import { resolveUpOptions, upCommand } from './up.ts'
 
 /** The unit sets these variables itself. The environment file has them only if someone has put them there. */
@@ -61,7 +61,7 @@ export const serviceCommand = defineCommand({
   },
   args: serviceArguments,
   async run({ args }) {
-    if (args.action !== 'install') throw new CommandLineError(`unknown action "${args.action}"; expected install`)
+    parseAction(args.action, ['install'])
     if (args.print) return printService(planService(args))
 
     if (!existsSync('/run/systemd/system')) throw new CommandLineError("this server doesn't run systemd")

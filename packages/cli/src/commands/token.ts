@@ -26,6 +26,7 @@ import { alignLeft, formatTextTable } from '../terminal/format.ts'
 import {
   dataOption,
   enterDataDirectory,
+  parseAction,
   parseChoiceOption,
   parseDurationOption,
   parseListOption,
@@ -65,10 +66,7 @@ export const tokenCommand = defineCommand({
     ...dataOption,
   },
   async run({ args }) {
-    const action = actions.find(candidate => candidate === args.action)
-    if (action === undefined) {
-      throw new CommandLineError(`unknown action ${JSON.stringify(args.action)}; expected one of ${actions.join(', ')}`)
-    }
+    const action = parseAction(args.action, actions)
     if (action !== 'add' && args.may !== undefined) throw new CommandLineError(`--may cannot be used with ${action}`)
     if (action !== 'renew' && args.keepOld !== undefined) {
       throw new CommandLineError(`--keep-old cannot be used with ${action}`)

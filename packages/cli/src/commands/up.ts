@@ -1,11 +1,5 @@
 import { once } from 'node:events'
-import {
-  type ClusterSettings,
-  listReplicaDirectories,
-  prepareDataDirectory,
-  type SupervisorNotice,
-  startCluster,
-} from '@bazaar/cluster'
+import { type ClusterSettings, listReplicaDirectories, type SupervisorNotice, startCluster } from '@bazaar/cluster'
 import { bazaarVersion, getCurrencyDecimals, shopSettings } from '@bazaar/contract'
 import { isClassroomShop, readKeyPairOrSaved } from '@bazaar/data-directory'
 import type { ProductFile, ReadProductsOptions } from '@bazaar/products'
@@ -13,8 +7,9 @@ import { columnOption, loadColumnMappings, parseColumnOptions, saveColumnMapping
 import { checkBackupOption } from '../startup/backup-option.ts'
 import { isLoopback, printBannerWhenReady, printStartupBanner } from '../startup/banner.ts'
 import { isDetached, rotateDetachedLog, startDetached } from '../startup/detach.ts'
-import { checkEnvironmentVariables } from '../startup/environment.ts'
+import { checkEnvironmentVariables, warnAboutOldNode } from '../startup/environment.ts'
 import { createEventFormatter } from '../startup/event-formatter.ts'
+import { withDataDirectory } from '../startup/new-directory.ts'
 import { reportStartupProgress } from '../startup/progress.ts'
 import { readSeedFile } from '../startup/seed-file.ts'
 import { extendStartTimeout, notifyReady } from '../systemd/notify.ts'
@@ -71,7 +66,7 @@ export const upCommand = defineCommand({
     // Keep other users out of the shop's files and sockets. Child processes inherit the umask.
     process.umask(0o077)
     if (options.isClassroom) assertClassroomDirectory(options.data)
-    if (args.detach) return startDetached(await prepareDataDirectory(options.data))
+    if (args.detach) return withDataDirectory(options.data, () => startDetached(options.data))
 
     await checkBackupOption(options.backupTo, options.data)
 
@@ -84,12 +79,13 @@ export const upCommand = defineCommand({
       decimals: getCurrencyDecimals(options.currency) ?? undefined,
     })
 
-    const dataDirectory = enterDataDirectory(await prepareDataDirectory(options.data))
-    await saveColumnMappings(dataDirectory, columnOverrides)
-
     const isSingleServer = options.machine === ''
     const isDemo = process.stdout.isTTY && isLoopback(options.host) && isSingleServer
-    await runShop({ ...options, isDemo, products: productFile?.products ?? null }, productFile?.notes ?? [])
+
+    await withDataDirectory(options.data, async () => {
+      await saveColumnMappings(enterDataDirectory(options.data), columnOverrides)
+      await runShop({ ...options, isDemo, products: productFile?.products ?? null }, productFile?.notes ?? [])
+    })
   },
 })
 
@@ -174,6 +170,7 @@ async function runShop(options: ShopOptions, productNotes: readonly string[]): P
   const onOutput = options.logs === 'stdout' ? print : undefined
 
   console.log(`starting Bazaar ${bazaarVersion}: ${describeProcesses(options)} on ${options.data}`)
+  warnAboutOldNode(process.versions.node)
   for (const note of productNotes) console.log(`  products: ${note}`)
 
   // Kubernetes would answer an exit with longer and longer pauses, which outlast the outage.

@@ -73,7 +73,7 @@ async function printShopBanner(cluster: Cluster, options: BannerOptions): Promis
   console.log(`ready ${url}`)
 
   // This link signs in as the owner, so keep it out of logs that other people may read.
-  if (process.stdout.isTTY) await printOwnerLink('  page:  ', cluster)
+  if (process.stdout.isTTY) await printOwnerLink('  admin: ', cluster)
 
   if (hasStore) {
     console.log(`  store: ${options.publicUrl || url}`)
@@ -84,7 +84,7 @@ async function printShopBanner(cluster: Cluster, options: BannerOptions): Promis
     console.log(`  buy:   ${formatCurl(`${url}/orders`, orders === 'open' ? null : tokenExpression, order)}`)
   }
 
-  console.log(`  admin: the token is ${isTokenFromEnv ? 'ADMIN_TOKEN' : `in ${tokenFile}`}`)
+  console.log(`  token: in ${isTokenFromEnv ? 'ADMIN_TOKEN' : tokenFile}`)
   console.log(`  login: ${formatShopCommand(cluster.data, 'login')}`)
   if (orders === 'open' && !hasStore && (options.publicUrl !== '' || !isLoopback(options.host))) {
     console.log('  open:  anyone who can reach this port can place orders; use --orders token to require a token')
@@ -108,7 +108,7 @@ async function printClassroomBanner(cluster: Cluster, { host, tlsCert, publicUrl
   }
 
   console.log(`  phones: ${phoneUrl}${alternatives}`)
-  if (process.stdout.isTTY) await printOwnerLink('  page:   ', cluster)
+  if (process.stdout.isTTY) await printOwnerLink('  admin:  ', cluster)
 }
 
 /** This link lasts as long as a link can, because the terminal may stay open for days before anyone looks at it. */

@@ -17,7 +17,7 @@ delete process.env[detachedVariable]
 /** Matches the startup banner of `bazaar up`, whose last line starts with `stop:`. */
 const bannerPattern = /^[\s\S]*?^ {2}stop: .*\n/m
 const pollIntervalMs = 100
-const logFile = 'logs/up.log'
+export const detachedLogFile = 'logs/up.log'
 
 /** These cancel the start. SIGHUP doesn't, because the shop should outlive a lost SSH connection. */
 const cancelSignals = ['SIGINT', 'SIGTERM'] as const
@@ -26,7 +26,7 @@ const cancelSignals = ['SIGINT', 'SIGTERM'] as const
 export async function startDetached(dataDirectory: string): Promise<void> {
   mkdirSync(localFilePath(dataDirectory, 'processLogs'), { recursive: true })
   rotateDetachedLog(dataDirectory)
-  const logPath = join(dataDirectory, logFile)
+  const logPath = join(dataDirectory, detachedLogFile)
   const logFd = openSync(logPath, 'a', 0o600)
   const startOffset = statSync(logPath).size
 
@@ -51,7 +51,7 @@ export async function startDetached(dataDirectory: string): Promise<void> {
 
 /** Rotates a full log by copying and emptying it, because the background process can't reopen its standard output. */
 export function rotateDetachedLog(dataDirectory: string): void {
-  const logPath = join(dataDirectory, logFile)
+  const logPath = join(dataDirectory, detachedLogFile)
   try {
     if (statSync(logPath).size < maxLogFileBytes) return
 

@@ -1,6 +1,7 @@
 import { type ParseArgsOptionsConfig, parseArgs } from 'node:util'
 import { parseSettings, redactUrl, type Setting, type SettingValues, toEnvVarName, toFlagName } from '@bazaar/contract'
 import { formatHelpSections, type OptionGroups } from './help-table.ts'
+import { suggestName } from './suggestion.ts'
 
 export const exitCodes = { ok: 0, failed: 1, usage: 2 } as const
 
@@ -110,6 +111,9 @@ function parseCommandLine<Definitions extends ArgumentDefinitions>(
     return parseArguments(args, argv)
   } catch (error) {
     if (getUsageHint === undefined || !(error instanceof CommandLineError)) throw error
+
+    // After "did you mean …?", other advice would only distract.
+    if (error.message.endsWith('?')) throw error
     throw new CommandLineError(`${error.message}; ${getUsageHint()}`)
   }
 }
@@ -176,11 +180,11 @@ function tokenize(definitions: ArgumentDefinitions, argv: readonly string[]) {
   try {
     return parseArgs({ args: [...argv], options, allowPositionals: true, allowNegative: true, tokens: true })
   } catch (error) {
-    throw toUsageError(error as Error, Object.keys(options))
+    throw toUsageError(error as Error, Object.keys(options), argv)
   }
 }
 
-function toUsageError({ message }: Error, flags: readonly string[]): CommandLineError {
+function toUsageError({ message }: Error, flags: readonly string[], argv: readonly string[]): CommandLineError {
   const ambiguousFlag = /^Option '(\S+)' argument is ambiguous/.exec(message)?.[1]
   if (ambiguousFlag !== undefined) {
     return new CommandLineError(
@@ -190,8 +194,14 @@ function toUsageError({ message }: Error, flags: readonly string[]): CommandLine
 
   // Keep only the first sentence of Node's message. The rest explains `--`, which doesn't help here.
   const [problem] = message.split(/\. |\n/)
-  const validOptions = flags.map(flag => `--${flag}`).join(', ')
-  return new CommandLineError(`${problem}; valid options: ${validOptions || 'none'}`)
+  const unknownFlag = /^Unknown option '(.+?)'/.exec(message)?.[1]
+  if (unknownFlag === undefined) return new CommandLineError(`${problem}; see --help`)
+
+  // With one dash, as in `-port`, Node reads each letter as an option and reports only the first unknown one.
+  const words = argv.map(arg => arg.replace(/=.*/s, ''))
+  const typed = words.find(word => /^-\w/.test(word) && word.includes(unknownFlag.slice(1))) ?? unknownFlag
+  const names = [...flags, 'help'].map(flag => `--${flag}`)
+  return new CommandLineError(`${problem}; ${suggestName(typed, names)}`)
 }
 
 export function formatCommandHelp<Definitions extends ArgumentDefinitions>(

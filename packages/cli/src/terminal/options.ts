@@ -3,6 +3,7 @@ import { dirname, resolve } from 'node:path'
 import { detectReplicaCount } from '@bazaar/cluster'
 import { parseDurationMs, redactUrl, toFlagName } from '@bazaar/contract'
 import { CommandLineError } from './command.ts'
+import { suggestName } from './suggestion.ts'
 
 export const dataOption = {
   data: {
@@ -73,6 +74,13 @@ export function parseChoiceOption<Choice extends string>(
   const match = choices.find(choice => choice === text)
   if (match !== undefined) return match
   throw new CommandLineError(`--${option} must be one of ${choices.join(', ')}, got ${JSON.stringify(redactUrl(text))}`)
+}
+
+/** Parses a subcommand, such as `add` in `bazaar token add`. */
+export function parseAction<Action extends string>(text: string, actions: readonly Action[]): Action {
+  const match = actions.find(action => action === text)
+  if (match !== undefined) return match
+  throw new CommandLineError(`unknown action ${JSON.stringify(redactUrl(text))}; ${suggestName(text, actions)}`)
 }
 
 export function parseDurationOption(option: string, text: string, maxMs: number): number {

@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtempSync, realpathSync } from 'node:fs'
+import { closeSync, mkdtempSync, openSync, readFileSync, realpathSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Parser, type Result } from 'tap-parser'
@@ -43,26 +43,37 @@ export async function runTestFile(file: string, options: TestFileOptions): Promi
   const parser = createParser(result, failsOnSkip)
 
   const tempDirectory = mkdtempSync(join(findTempRoot(), 'bz-'))
+
+  // A process that a test leaves behind would hold a pipe open, so stderr goes to a file.
+  const stderrPath = `${tempDirectory}.stderr`
+  const stderrFd = openSync(stderrPath, 'ax', 0o600)
   const startedAt = performance.now()
   const child = spawn(process.execPath, [file], {
     cwd,
     env: { ...env, TMPDIR: tempDirectory, TAP_TIMEOUT: String(timeoutSeconds * tapTimeoutRatio) },
-    stdio: ['ignore', 'pipe', 'inherit'],
+    stdio: ['ignore', 'pipe', stderrFd],
     timeout: timeoutSeconds * 1000,
     killSignal: 'SIGKILL',
   })
-  const [[exitCode, signal]] = await Promise.all([once(child, 'exit'), once(child.stdout.pipe(parser), 'complete')])
+  closeSync(stderrFd)
+  child.stdout?.pipe(parser)
+  const [[exitCode, signal]] = await Promise.all([once(child, 'exit'), once(parser, 'complete')])
   result.durationMs = performance.now() - startedAt
 
   const leftovers = await removeLeftovers(tempDirectory)
-  if (result.failed > 0) return result
+  const stderr = readFileSync(stderrPath, 'utf8').trim()
+  rmSync(stderrPath)
 
-  if (result.durationMs >= timeoutSeconds * 1000) addFailure(result, `the file timed out after ${timeoutSeconds} s`)
-  else if (exitCode !== 0) addFailure(result, `the file ended with ${signal ?? `status ${exitCode}`}`)
-  else if (!parser.ok) addFailure(result, "the file didn't run all the tests that it planned")
-  else if (result.passed + result.skipped.length === 0) addFailure(result, 'the file has no tests')
-  else if (leftovers.length > 0) addFailure(result, `the file left behind ${leftovers.join(', ')}`)
+  if (result.failed === 0) {
+    if (result.durationMs >= timeoutSeconds * 1000) addFailure(result, `the file timed out after ${timeoutSeconds} s`)
+    else if (exitCode !== 0) addFailure(result, `the file ended with ${signal ?? `status ${exitCode}`}`)
+    else if (!parser.ok) addFailure(result, "the file didn't run all the tests that it planned")
+    else if (result.passed + result.skipped.length === 0) addFailure(result, 'the file has no tests')
+    else if (leftovers.length > 0) addFailure(result, `the file left behind ${leftovers.join(', ')}`)
+  }
 
+  // Passing tests provoke warnings on purpose, so those are worth showing only beside a failure.
+  if (result.failed > 0 && stderr !== '') result.failures.push(`the file's standard error:\n${stderr}`)
   return result
 }
 

@@ -59,6 +59,17 @@ t.test('the runner reports each way in which a file can fail', async t => {
   )
 })
 
+t.test("the runner shows a file's standard error only if the file fails", async t => {
+  const createSource = (isOk: boolean) =>
+    `${importTap}console.error('careful'); t.test('one', async t => t.ok(${isOk}))`
+  const cwd = t.testdir({ 'good.ts': createSource(true), 'bad.ts': createSource(false) })
+  const options = { cwd, env: process.env, timeoutSeconds: 120 }
+
+  const [good, bad] = await Promise.all([runTestFile('good.ts', options), runTestFile('bad.ts', options)])
+  t.strictSame(good.failures, [])
+  t.strictSame([bad.failed, bad.failures.at(-1)], [1, "the file's standard error:\ncareful"])
+})
+
 t.test('the runner counts tests, and lists every failed assertion', async t => {
   const cwd = t.testdir({
     'counts.ts': `${importTap}t.test('right', async t => { t.ok(1); t.ok(2); t.ok(3) })

@@ -1,0 +1,63 @@
+import { mkdirSync, readdirSync, writeFileSync } from 'node:fs'
+import t from 'tap'
+import { createTempDirectory } from '../../../test/support/temp-directory.ts'
+import { hooksCommand } from '../src/commands/hooks.ts'
+import { runInstaller } from '../src/commands/install.ts'
+import { productsCommand } from '../src/commands/products.ts'
+import { serviceCommand } from '../src/commands/service.ts'
+import { tokenCommand } from '../src/commands/token.ts'
+import { upCommand } from '../src/commands/up.ts'
+import { warnAboutOldNode } from '../src/startup/environment.ts'
+import { withDataDirectory } from '../src/startup/new-directory.ts'
+import { runCommand } from '../src/terminal/command.ts'
+
+t.test('a misspelled action or option gets the closest names, or a pointer to the help', async t => {
+  for (const [command, word, advice] of [
+    [hooksCommand, 'lsit', 'did you mean list?'],
+    [productsCommand, 'inport', 'did you mean import?'],
+    [serviceCommand, 'instal', 'did you mean install?'],
+    [tokenCommand, 'ADD', 'did you mean add?'],
+    [tokenCommand, 'show', 'see --help'],
+    [upCommand, '--prot=1', 'did you mean --port?'],
+    [upCommand, '-data', 'did you mean --data?'],
+    [upCommand, '--publicUrl', 'did you mean --public-url?'],
+    [upCommand, '--tls', 'did you mean --tls-cert or --tls-key?'],
+    [upCommand, '--curancy', 'did you mean --currency?'],
+    [upCommand, '--banana', 'see --help'],
+  ]) {
+    const error = await runCommand(command, [word]).catch(error => error)
+    t.equal(error.message.split('; ')[1], advice, word)
+  }
+})
+
+t.test('a refused start removes only the directories that it created and nobody uses', async t => {
+  const root = createTempDirectory()
+  const refuse = (path: string, meanwhile = () => {}) => {
+    const start = async () => {
+      meanwhile()
+      throw new Error('refused')
+    }
+    return t.rejects(withDataDirectory(`${root}/${path}`, start), { message: 'refused' })
+  }
+
+  mkdirSync(`${root}/existing`)
+  await refuse('existing')
+  await refuse('new/data')
+  await refuse('taken', () => writeFileSync(`${root}/taken/admin-token`, 'of another up'))
+  t.strictSame(readdirSync(root, { recursive: true }).sort(), ['existing', 'taken', 'taken/admin-token'])
+})
+
+t.test('only a Node.js without security fixes gets a note', async t => {
+  const printed = t.capture(console, 'log')
+  for (const version of ['20.18.1', '22.0.0', '24.1.0']) warnAboutOldNode(version)
+  t.strictSame(printed.args(), [['  note:  Node.js 20 gets no more security fixes; upgrade to Node.js 24']])
+})
+
+t.test("outside a terminal, an installer's output is shown only if it fails", async t => {
+  t.intercept(process.stderr, 'isTTY', { value: false })
+  const written = t.capture(process.stderr, 'write')
+
+  t.equal(runInstaller('sh', ['-c', 'echo resolved 1']), 0)
+  t.equal(runInstaller('sh', ['-c', 'echo resolved 2; echo offline >&2; exit 3']), 3)
+  t.strictSame(written.args(), [['resolved 2\noffline\n']])
+})
