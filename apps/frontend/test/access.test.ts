@@ -39,6 +39,7 @@ const permissionsTable = `
   GET    /docs/rapidoc.js               -     o s r a
   GET    /openapi.json                  -     o s r a
   GET    /shop                          -     o s r a
+  GET    /admin                         -     o s r a
   GET    /health                        - ? x o s r a
   GET    /ready                         - ? x o s r a
   GET    /cluster                       -     o s r a
@@ -75,6 +76,7 @@ const permissionsTable = `
   DELETE /sessions/other                            a
   DELETE /sessions/this                       o s r a
   GET    /shop                          -     o s r a
+  GET    /admin                         -     o s r a
   GET    /store                         -     o s r a
   PUT    /store                                     a
   GET    /store/products                -     o s r a

@@ -533,7 +533,7 @@ tap.test('an order that times out blames a missing majority only with Raft', asy
     }
     const replicas = new Map([['order-1', replica]])
     const orders = new CommandSender({ replicas, leader: new LeaderTracker(replicas, clock), clock, onResult() {} })
-    const cause = orders.submit(buy()).catch(({ message }) => message.split(':')[0])
+    const cause = orders.submit(buy()).catch(({ message }) => message)
     await clock.advance(11_000)
     return cause
   }

@@ -176,7 +176,7 @@ tap.test('every kind of invalid request gets the right error', async t => {
       'Tux: 101 requested, 100 in stock',
     ],
     ['an unknown product', post('/orders', { ...order, name: 'Yeti' }), 404, 'PRODUCT_NOT_FOUND', /Yeti/],
-    ['an unknown product', get('/products/Yeti'), 404, 'PRODUCT_NOT_FOUND', 'Yeti: no such product'],
+    ['an unknown product', get('/products/Yeti'), 404, 'PRODUCT_NOT_FOUND', 'there is no product named "Yeti"'],
     ['a long name', get(`/products/${long}`), 400, 'INVALID', /name must be 1–255/],
     ['a very long name', get(`/products/${'y'.repeat(9000)}`), 400, 'INVALID', /name must be 1–255/],
     ['a bad escape', get('/products/%zz'), 400, 'INVALID', /%zz/],
@@ -186,7 +186,7 @@ tap.test('every kind of invalid request gets the right error', async t => {
     ['order 2^53', get('/orders/9007199254740992'), 400, 'INVALID', /got "9007199254740992"/],
     ['an unknown order', get('/orders/9007199254740991'), 404, 'ORDER_NOT_FOUND', /9007199254740991: no such order/],
     ['an unknown route', get('/nowhere?x=1'), 404, 'ROUTE_NOT_FOUND', 'no route for GET /nowhere'],
-    ['metrics without the token', get('/metrics'), 401, 'UNAUTHORIZED', /must be Bearer/],
+    ['metrics without the token', get('/metrics'), 401, 'UNAUTHORIZED', /needs a token/],
     [
       'another method',
       app.inject({ method: 'DELETE', url: '/orders/1' }),

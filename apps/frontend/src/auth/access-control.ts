@@ -362,7 +362,7 @@ export class AccessControl {
     const token = getBearerToken(request)
     const endedAt = token === undefined ? undefined : this.#sessionEndTimes.get(hashToken(token))
     if (endedAt === undefined) {
-      return new BazaarError('UNAUTHORIZED', 'Authorization must be Bearer with a valid token for this shop')
+      return new BazaarError('UNAUTHORIZED', describeTokenProblem(request))
     }
 
     const ended = new Date(endedAt).toISOString()
@@ -372,6 +372,16 @@ export class AccessControl {
 
 export function getBearerToken({ headers: { authorization } }: Pick<FastifyRequest, 'headers'>): string | undefined {
   return authorization === undefined ? undefined : bearerPattern.exec(authorization)?.[1]
+}
+
+/** Never quotes the header, because it may hold a secret. */
+function describeTokenProblem(request: FastifyRequest): string {
+  if (!request.headers.authorization) return 'this request needs a token; send the header "Authorization: Bearer TOKEN"'
+
+  const token = getBearerToken(request)
+  if (token === undefined) return 'the Authorization header must start with "Bearer ", followed by the token'
+  if (token === '') return 'the Authorization header has no token after "Bearer"'
+  return "the token isn't valid for this shop; it may be mistyped, expired, or removed"
 }
 
 function toSessionCaller({ id, isWall }: StoredSession, tokenCaller: Caller): Caller {

@@ -40,7 +40,8 @@ export const jsonBodyParser = fastifyPlugin(async (app: Service, { publicUrl }: 
       return done(new BazaarError('UNSUPPORTED_MEDIA_TYPE', `${rule}, got ${JSON.stringify(type ?? null)}`))
     }
 
-    if (type !== undefined || hasBody(headers)) headers['content-type'] = jsonContentType
+    // A missing body goes to the parser too if the route needs one, so that the error calls it empty.
+    if (type !== undefined || hasBody(headers) || needsBody(request)) headers['content-type'] = jsonContentType
     done()
   })
 

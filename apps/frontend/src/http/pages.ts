@@ -30,6 +30,21 @@ export async function pageRoutes(app: PublicApp, { name, urls }: { name: PageNam
   for (const url of urls) app.get(url, publicRoute, handler)
 }
 
+/** Sends people who guess that the admin is at `/admin` to where it is. */
+export async function adminRedirectRoute(app: PublicApp): Promise<void> {
+  app.get('/admin', publicRoute, async (request, reply) => {
+    requireHtml(request)
+    const query = request.url.replace(/^[^?]*/, '')
+    return reply.redirect(`${getBasePath(request)}shop${query}`)
+  })
+}
+
+/** Returns a link to the shop's root. It's relative, because a proxy may serve the shop under a path prefix. */
+export function getBasePath({ url }: FastifyRequest): string {
+  const [path = ''] = url.split('?', 1)
+  return '../'.repeat(Math.max(0, path.split('/').length - 2)) || './'
+}
+
 export function createPageHandler(name: PageName) {
   let translations: ReadonlyMap<string, BuiltPage> | undefined
 

@@ -5,6 +5,7 @@ import {
   type CheckoutResponse,
   type Clock,
   calculateOrderTotal,
+  createUnknownProductError,
   type DeliveryLine,
   getCartDelivery,
   getOrderETag,
@@ -133,7 +134,7 @@ export class Checkout {
     if (response !== undefined) return response
 
     // The checkout goes on, so this can't be OVERLOADED.
-    throw new BazaarError('NO_QUORUM', 'the store is busy; retry the request with the same Idempotency-Key')
+    throw new BazaarError('NO_QUORUM', 'the store is busy')
   }
 
   /** Closes an unpaid session, and puts its items back on sale. Safe to repeat. @throws BazaarError `ALREADY_PAID` */
@@ -204,7 +205,7 @@ export class Checkout {
   /** A draft gets the same error as a product that doesn't exist. */
   #toItem(name: string, quantity: number): LineRequest & DeliveryLine {
     const { isDraft, delivery = 'ship', opens = null, extraShipping = 0 } = this.#deps.describeItem(name) ?? {}
-    if (isDraft) throw new BazaarError('PRODUCT_NOT_FOUND', `there is no product named ${JSON.stringify(name)}`)
+    if (isDraft) throw createUnknownProductError(name)
 
     if (this.#deps.rebuilder.isOwed(name)) throw createPaymentDownError()
 

@@ -1,4 +1,4 @@
-import { BazaarError, dataEnvelope, maxImageBytes, SkuImageResult } from '@bazaar/contract'
+import { BazaarError, createUnknownProductError, dataEnvelope, maxImageBytes, SkuImageResult } from '@bazaar/contract'
 import type { Core } from '../../core/core.ts'
 import type { PublicApp } from '../../http/public-app.ts'
 import { readErrors, skipValidation, writeErrors } from '../../http/route-options.ts'
@@ -115,7 +115,7 @@ function registerWriteRoutes(app: PublicApp, { cache, skuImages }: SkuImageDeps)
       },
       async ({ params, body = Buffer.alloc(0) }) => {
         const product = await cache.fetchForStaff(params.name)
-        if (product === null) throw new BazaarError('PRODUCT_NOT_FOUND', `${params.name}: no such product`)
+        if (product === null) throw createUnknownProductError(params.name)
 
         await skuImages.set(product.name, body)
         return { data: { name: product.name } }

@@ -55,8 +55,3 @@ function readPageNumber(request: FastifyRequest): number {
   const text = readQueryText(request, 'page')
   return /^[1-9]\d{0,8}$/.test(text) ? Number(text) : 1
 }
-
-export function getBasePath({ url }: FastifyRequest): string {
-  const [path = ''] = url.split('?', 1)
-  return '../'.repeat(Math.max(0, path.split('/').length - 2)) || './'
-}

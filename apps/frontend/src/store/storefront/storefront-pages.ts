@@ -1,17 +1,11 @@
 import type { FastifyReply, FastifyRequest } from 'fastify'
-import { pickLanguage, sendBuiltPage } from '../../http/pages.ts'
+import { getBasePath, pickLanguage, sendBuiltPage } from '../../http/pages.ts'
 import type { PublicUrl } from '../../http/public-url.ts'
 import { loadStorefrontBundles, type StorefrontBundle } from './bundles.ts'
 import { renderStorefrontDocument } from './document.ts'
 import { PageCache, type RenderedPage } from './page-cache.ts'
 import { loadPageData } from './page-data.ts'
-import {
-  getBasePath,
-  type PageRequest,
-  parseStorefrontRoute,
-  readQueryText,
-  type StorefrontRoute,
-} from './page-request.ts'
+import { type PageRequest, parseStorefrontRoute, readQueryText, type StorefrontRoute } from './page-request.ts'
 import { renderSitemap } from './sitemap.ts'
 import type { StorefrontSources } from './sources.ts'
 
