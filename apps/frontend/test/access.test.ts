@@ -117,6 +117,7 @@ const permissionsTable = `
   DELETE /orders/1/address                    o     a
   PUT    /orders/1/note                       o     a
   GET    /page/orders/1/buyer-history         o     a
+  POST   /page/orders/1/settle                o     a
   POST   /orders/1/refund                     o     a
   GET    /orders/1/emails                     o     a
   GET    /orders/1/emails/shipped             o     a
