@@ -122,6 +122,7 @@ const permissionsTable = `
   GET    /orders/1/emails                     o     a
   GET    /orders/1/emails/shipped             o     a
   POST   /orders/1/emails/resend              o     a
+  POST   /page/messages                       o     a
   POST   /store/test-email                          a
   POST   /store/emails/resend                       a
   GET    /store/emails/shipped                      a

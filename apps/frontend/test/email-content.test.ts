@@ -52,7 +52,7 @@ t.test("buyers' and sellers' text stays text in every email", async t => {
   }
 
   for (const kind of emailKinds) {
-    const content = render({ kind, order: hostileOrder, record, settings })
+    const content = render({ kind, order: hostileOrder, record, settings, messageText: text })
     t.notMatch(content.html, '<script', kind)
     t.match(content.text, '<script>', kind)
 
@@ -78,7 +78,7 @@ t.test("dates are in the shop's time zone and the buyer's language, and a test o
   for (const kind of emailKinds) {
     const testOrder = { ...order, payment: { ...order.payment, isTest: true } }
     const email = render({ kind, order: testOrder, record: createSampleBuyer('de') })
-    assertShape(t, email, { subject: /^\[Test\] Ihre? /, text: /Testbestellung/, html: /Testbestellung/ }, kind)
+    assertShape(t, email, { subject: /^\[Test\] (Ihre?|Eine Nachricht) /, text: /Testbestellung/, html: /Testbestellung/ }, kind)
   }
 })
 

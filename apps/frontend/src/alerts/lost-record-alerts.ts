@@ -37,6 +37,7 @@ const causesByPrefix: readonly (readonly [string, Cause])[] = [
   [recordPaths.webhooks, 'webhook'],
   [recordPaths.emailOutbox, 'emails'],
   [recordPaths.emailExtraOutbox, 'emails'],
+  [recordPaths.emailMessageOutbox, 'emails'],
 ]
 
 const selfReplacingCauses: readonly Cause[] = ['buyers', 'emails', 'other']

@@ -4,6 +4,13 @@ import { recordPaths } from './records.ts'
 /** How many consecutive orders share one record body. A body for each order would take 16 times the disk space. */
 export const ordersPerBuyerPage = 100
 
+/** What staff wrote to a buyer. */
+export interface BuyerMessage {
+  /** When it was written, in ms since 1970. It's unique within the order, so the outbox refers to it by this. */
+  readonly at: number
+  readonly text: string
+}
+
 /** What is stored about one order's buyer. An erased entry is a tombstone (see `eraseBuyer`). */
 export interface BuyerEntry {
   /** Until `hasCheckout` is set, this has only the members that staff have entered. */
@@ -19,6 +26,7 @@ export interface BuyerEntry {
   readonly terms?: OrderTerms
   readonly withdrawalName?: string
   readonly withdrawnItems?: readonly WithdrawnItems[]
+  readonly messages?: readonly BuyerMessage[]
   readonly isErased?: true
   readonly history?: readonly BuyerHistoryEntry[]
 }

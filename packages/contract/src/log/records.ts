@@ -99,6 +99,8 @@ export const recordPaths = {
   emailPosition: 'store/email/position',
   /** Like `emailOutbox`, for cancellation emails and repeats, which older releases can't send and mustn't see. */
   emailExtraOutbox: 'store/email/extra-outbox/',
+  /** Like `emailExtraOutbox`, for the messages that staff write, which version 1.4 can't send. */
+  emailMessageOutbox: 'store/email/message-outbox/',
   /** Value: like `emailPosition`, for cancellations. It falls behind while an older release handles the events. */
   emailCancellationPosition: 'store/email/cancellation-position',
   /** Body: what the seller has been emailed about, and when. */

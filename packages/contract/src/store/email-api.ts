@@ -2,18 +2,19 @@ import Type, { type Static } from 'typebox'
 import { strictObject } from '../api/api.ts'
 import { languageCodes } from '../util/languages.ts'
 import { member, optional, Timestamp } from '../util/schema.ts'
-import { emailFailureReasons, emailKinds } from './email.ts'
+import { emailFailureReasons, emailKinds, maxMessageLength } from './email.ts'
 
 export const OrderEmail = Type.Object(
   {
     kind: member(
       Type.Enum(emailKinds),
-      'What the email is about. `received` and `payment-failed` are for bank debits.',
+      'What the email is about. `received` and `payment-failed` are for bank debits, and staff write a `message`.',
     ),
     status: member(Type.Enum(['queued', 'sent', 'failed']), '`sent` means that your mail server has accepted it.'),
     at: member(Timestamp, 'When the email was queued, was sent, or failed.'),
     error: optional(Type.String(), 'Why it failed, in English.'),
     reason: optional(Type.Enum(emailFailureReasons), 'Why it failed, as a code.'),
+    text: optional(Type.String(), 'What staff wrote in a `message`, until the buyer is erased.'),
   },
   { title: 'OrderEmail', examples: [{ kind: 'confirmation', status: 'sent', at: '2026-12-20T17:02:43.000Z' }] },
 )
@@ -59,3 +60,37 @@ export const ResendResult = Type.Object({
   orders: member(Type.Integer({ minimum: 0, examples: [2] }), 'How many orders had a failed email.'),
 })
 export type ResendResult = Static<typeof ResendResult>
+
+const maxOrdersPerMessageRequest = 500
+
+export const MessageRequest = strictObject({
+  text: Type.String({
+    pattern: `^([^\\p{Cc}\\p{Cs}]|[\\n\\r\\t]){0,${maxMessageLength}}$`,
+    expected: `text of at most ${maxMessageLength} characters`,
+  }),
+  orders: Type.Array(Type.Integer({ minimum: 1, maximum: Number.MAX_SAFE_INTEGER }), {
+    maxItems: maxOrdersPerMessageRequest,
+  }),
+  preview: optional(Type.Boolean(), 'Saves and sends nothing. The text may then be empty.'),
+})
+
+export type MessageRequest = Static<typeof MessageRequest>
+
+/** An order that gets no message. A `duplicate` already has this text, and a `full` one has no room for it. */
+export interface SkippedOrder {
+  readonly number: number
+  readonly reason: 'not-online' | 'voided' | 'erased' | 'no-address' | 'duplicate' | 'full'
+}
+
+export interface MessagePreview {
+  /** The first recipient's email, or null if there is no recipient. */
+  readonly email: EmailPreview | null
+  readonly hasMailAccount: boolean
+  /** How many emails the mail provider sends in a day, if that is known. */
+  readonly dailyLimit?: number | undefined
+}
+
+export interface MessageResult {
+  readonly skipped: readonly SkippedOrder[]
+  readonly preview?: MessagePreview | undefined
+}

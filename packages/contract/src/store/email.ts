@@ -10,9 +10,13 @@ export const emailKinds = [
   'refunded',
   'canceled',
   'withdrawal',
+  'message',
 ] as const
 
 export type EmailKind = (typeof emailKinds)[number]
+
+/** The most characters in a message that staff write to a customer. */
+export const maxMessageLength = 2000
 
 /** Why an email wasn't sent. The first five concern one email, and the others the whole email account. */
 export const emailFailureReasons = [

@@ -3,6 +3,7 @@ import pMap from 'p-map'
 import {
   type Author,
   addCheckout,
+  addMessage,
   addWithdrawnItems,
   type BuyerRecord,
   type CheckoutDetails,
@@ -92,7 +93,13 @@ export class BuyerDirectory {
     return findWithdrawnItems(saved, added)?.at ?? added.at
   }
 
-  /** Erases the buyer and the note for good. `by` is the name of the token. */
+  /** Safe to repeat. The result lacks the message if the buyer has been erased, or has no room for it. */
+  async saveMessage(number: number, text: string): Promise<BuyerRecord> {
+    const message = { at: this.#wallClock(), text }
+    return toBuyerRecord(await this.pages.edit(number, entry => addMessage(entry, message)))
+  }
+
+  /** Erases the buyer, the note and the messages for good. `by` is the name of the token. */
   async erase(number: number, by: string | undefined): Promise<void> {
     const author = this.#createAuthor(by)
     await this.pages.edit(number, entry => eraseBuyer(entry, author))

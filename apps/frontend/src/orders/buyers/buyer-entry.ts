@@ -5,6 +5,7 @@ import {
   type BuyerChange,
   type BuyerEntry,
   type BuyerHistoryEntry,
+  type BuyerMessage,
   maxBuyerFieldLength,
   maxPartialWithdrawals,
   type OrderTerms,
@@ -19,6 +20,10 @@ const maxOrderUrlLength = 2300
 
 /** Within this time, a withdrawal that names the same items is a retry. Later, it may be for another unit. */
 const withdrawalRetryWindowMs = 60 * 60 * 1000
+
+/** The limits on one order's messages. They keep a page of buyers and a shard of the outbox within a record body. */
+const maxMessageBytesPerOrder = 8 * 1024
+const maxMessagesPerOrder = 20
 
 const noBuyer: Buyer = { name: null, email: null, phone: null, address: null }
 const noAddress: Address = { line1: null, line2: null, postal_code: null, city: null, state: null, country: null }
@@ -40,6 +45,7 @@ export interface BuyerRecord {
   /** The name that was entered in the withdrawal form. */
   readonly withdrawalName: string | null
   readonly withdrawnItems?: readonly WithdrawnItems[] | undefined
+  readonly messages?: readonly BuyerMessage[] | undefined
   /** Whether Stripe has nothing to add, because its details have been saved or erased. */
   readonly isComplete: boolean
   readonly history: readonly BuyerHistoryEntry[]
@@ -70,6 +76,7 @@ export function toBuyerRecord(entry: BuyerEntry): BuyerRecord {
     ...(entry.terms && { terms: entry.terms }),
     withdrawalName: entry.withdrawalName ?? null,
     ...(entry.withdrawnItems && { withdrawnItems: entry.withdrawnItems }),
+    ...(entry.messages && { messages: entry.messages }),
     isComplete: isComplete(entry),
     history: entry.history ?? [],
   }
@@ -136,6 +143,29 @@ export function addWithdrawnItems(entry: BuyerEntry, added: WithdrawnItems): Buy
 export function findWithdrawnItems(entry: BuyerEntry, { at, items }: WithdrawnItems): WithdrawnItems | undefined {
   const isRecent = (saved: WithdrawnItems) => Math.abs(Date.parse(at) - Date.parse(saved.at)) < withdrawalRetryWindowMs
   return entry.withdrawnItems?.find(saved => saved.items === items && isRecent(saved))
+}
+
+/** Changes nothing if the buyer has been erased, already has this text, or has no room for it. */
+export function addMessage(entry: BuyerEntry, { at, text }: BuyerMessage): BuyerEntry {
+  if (entry.isErased || findMessage(entry, text) !== undefined) return entry
+
+  // Two messages can be written in the same millisecond, and each needs a time of its own.
+  const { messages = [] } = entry
+  const added = { at: Math.max(at, ...messages.map(message => message.at + 1)), text }
+  return hasRoomForMessage(entry, added) ? { ...entry, messages: [...messages, added] } : entry
+}
+
+export function findMessage({ messages }: Pick<BuyerRecord, 'messages'>, text: string): BuyerMessage | undefined {
+  return messages?.find(message => message.text === text)
+}
+
+export function getMessageText(record: Pick<BuyerRecord, 'messages'> | null, at?: number): string | undefined {
+  return record?.messages?.find(message => message.at === at)?.text
+}
+
+export function hasRoomForMessage({ messages = [] }: Pick<BuyerRecord, 'messages'>, added: BuyerMessage): boolean {
+  const byteCount = Buffer.byteLength(JSON.stringify([...messages, added]))
+  return messages.length < maxMessagesPerOrder && byteCount <= maxMessageBytesPerOrder
 }
 
 /** False for a tombstone, unless its buyer has named items in a withdrawal since. */

@@ -148,7 +148,7 @@ export function EraseDialog({ state }: { state: DialogState }) {
       )}
       <p>
         {t(
-          'This permanently removes the name, address, email, phone number, and staff note from order #{number}. Items and amounts are kept for your records, as are the country and any tracking number.',
+          'This permanently removes the name, address, email, phone number, staff note, and messages from order #{number}. Items and amounts are kept for your records, as are the country and any tracking number.',
           { number },
         )}
       </p>

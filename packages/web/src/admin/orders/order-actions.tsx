@@ -72,6 +72,7 @@ export function OrderActions({ order, controls }: { order: OrderDetails; control
         {can.return && button(isUnshipped(order) ? t('Remove items') : t('Return items'), open('return'), 'link')}
         {order.waived !== undefined && button(t('Mark as not settled'), update({ waived: 0 }), 'link')}
         {can.cancel && button(t('Cancel order'), open('cancel'), 'link')}
+        {isOnlineOrder(order) && button(t('Email customer'), open('message'), 'link')}
         {listCustomerLinks(order).length > 0 && button(t('Copy links'), open('links'), 'link')}
       </div>
     </>

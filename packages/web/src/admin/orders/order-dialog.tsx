@@ -15,7 +15,18 @@ import { explainingConflicts } from './order-updates.ts'
 
 /** The last segment of a dialog's URL, as in `#orders/7/refund`. */
 export type DialogName =
-  'refund' | 'repaid' | 'return' | 'cancel' | 'paid' | 'reserve' | 'tracking' | 'address' | 'resend' | 'links' | 'erase'
+  | 'refund'
+  | 'repaid'
+  | 'return'
+  | 'cancel'
+  | 'paid'
+  | 'reserve'
+  | 'tracking'
+  | 'address'
+  | 'resend'
+  | 'message'
+  | 'links'
+  | 'erase'
 
 export const openDialog = ({ number }: { number: number }, name: DialogName): void =>
   replaceRoute(buildHref('orders', number, name))

@@ -11,6 +11,7 @@ import { CustomerDialog, EraseDialog } from './customer-dialogs.tsx'
 import { CustomerSection } from './customer-section.tsx'
 import { CancelDialog, ReservationDialog, TrackingDialog } from './fulfillment-dialogs.tsx'
 import { LinksDialog } from './links-dialog.tsx'
+import { OrderMessageDialog } from './message-composer.tsx'
 import { OrderActions, useOrderControls } from './order-actions.tsx'
 import { cachedOrders, loadRoutedOrder } from './order-cache.ts'
 import { ActionError, type DialogName, type DialogState, openDialog, useDialogState } from './order-dialog.tsx'
@@ -32,6 +33,7 @@ const dialogs: Record<DialogName, ComponentType<{ state: DialogState }>> = {
   tracking: TrackingDialog,
   address: CustomerDialog,
   resend: ({ state }) => <CustomerDialog state={state} resends />,
+  message: OrderMessageDialog,
   links: LinksDialog,
   erase: EraseDialog,
 }

@@ -40,6 +40,7 @@ const emailNames: Record<EmailKind, string> = {
   refunded: t('Refund confirmation'),
   canceled: t('Order cancellation'),
   withdrawal: t('Withdrawal received'),
+  message: t('Message'),
 }
 
 const fetchData = async <Path extends string>(path: ApiPath<'GET', Path>): Promise<RouteData<'GET', Path>> =>
@@ -91,10 +92,17 @@ interface TimelineProps extends ReturnType<typeof useHistory> {
 export function TimelineSection({ order, emails, history, error }: TimelineProps) {
   const [previewKind, setPreviewKind] = useState<EmailKind | null>(null)
 
-  const describeEmail = ({ kind, status }: OrderEmail): ComponentChildren => {
+  const describeEmail = (email: OrderEmail): ComponentChildren => {
+    const { kind, status } = email
+    // The preview shows the latest email of a kind, so an earlier message would open with the wrong text.
+    const isEarlierMessage = kind === 'message' && email !== emails.findLast(other => other.kind === kind)
     const name = emailNames[kind]
     const a = (label: ComponentChildren) =>
-      order.isErased ? label : <Button variant="link" onClick={() => setPreviewKind(kind)} children={label} />
+      order.isErased || isEarlierMessage ? (
+        label
+      ) : (
+        <Button variant="link" onClick={() => setPreviewKind(kind)} children={label} />
+      )
 
     if (status === 'sent') return t('Emailed <a>{name}</a>', { name, a })
     return status === 'queued'
@@ -102,15 +110,16 @@ export function TimelineSection({ order, emails, history, error }: TimelineProps
       : t('Couldn’t email <a>{name}</a>', { name, a })
   }
 
-  const events: { at: number; text: ComponentChildren; by?: string | null | undefined }[] = [
-    ...describeHistory(order, history?.orderEntries ?? []),
-    ...(history?.buyerEntries ?? []).map(entry => ({
-      ...entry,
-      at: Date.parse(entry.at),
-      text: describeBuyerEntry(entry),
-    })),
-    ...emails.map(email => ({ at: Date.parse(email.at), text: describeEmail(email) })),
-  ]
+  const events: { at: number; text: ComponentChildren; by?: string | null | undefined; quote?: string | undefined }[] =
+    [
+      ...describeHistory(order, history?.orderEntries ?? []),
+      ...(history?.buyerEntries ?? []).map(entry => ({
+        ...entry,
+        at: Date.parse(entry.at),
+        text: describeBuyerEntry(entry),
+      })),
+      ...emails.map(email => ({ at: Date.parse(email.at), text: describeEmail(email), quote: email.text })),
+    ]
 
   return (
     <section class="stack">
@@ -119,11 +128,12 @@ export function TimelineSection({ order, emails, history, error }: TimelineProps
       <ol class="timeline">
         {events
           .sort((a, b) => a.at - b.at)
-          .map(({ at, text, by }, index) => (
+          .map(({ at, text, by, quote }, index) => (
             <li key={index}>
               <span>
                 {text}
                 {by && <span class="quiet"> · {by}</span>}
+                {quote && <span class="timeline-quote user-text">{quote}</span>}
               </span>
               <time>{formatEventTime(at)}</time>
             </li>
@@ -148,7 +158,7 @@ function describeBuyerEntry({ type, isAutomatic }: BuyerHistoryEntry): string {
 }
 
 /** Shortens a line such as "View order: https://…" to a link. The host stays visible, since a customer can choose it. */
-function renderEmailLine(line: string): ComponentChildren {
+export function renderEmailLine(line: string): ComponentChildren {
   const [, label, url = ''] = /^(.+?): (https?:\/\/\S+)$/.exec(line) ?? []
   if (!URL.canParse(url)) return `${line}\n`
 

@@ -19,6 +19,7 @@ const emailNames: Record<EmailKind, string> = {
   refunded: 'refund email',
   canceled: 'cancellation email',
   withdrawal: 'withdrawal receipt',
+  message: 'message',
 }
 
 /** A failing account comes first, and hides the problem with the contact address. */

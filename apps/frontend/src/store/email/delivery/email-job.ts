@@ -3,6 +3,7 @@ import type { SharedState } from '../../../records/shared-state.ts'
 import { BackgroundTask, type Schedule } from '../../../tasks/background-task.ts'
 import type { OnlineStore } from '../../settings/online-store.ts'
 import { EventFollower, type EventFollowerDeps } from '../outbox/event-follower.ts'
+import { shardPrefixes } from '../outbox/outbox.ts'
 import { BuyerSender, type BuyerSenderDeps } from './buyer-sender.ts'
 import { SellerNotifier, type SellerNotifierDeps } from './seller-notifier.ts'
 
@@ -126,7 +127,7 @@ export class EmailJob {
 
     const ended = new AbortController()
     const signal = AbortSignal.any([jobSignal, ended.signal])
-    const subscriptions = [recordPaths.emailOutbox, recordPaths.emailExtraOutbox].map(prefix =>
+    const subscriptions = shardPrefixes.map(prefix =>
       shared.records.subscribe(prefix, () => void this.#buyerRound.run()),
     )
     this.#isSending = true

@@ -4,7 +4,7 @@ import type { OutboxRecords, Transaction } from './outbox-records.ts'
 /** Orders share a record, because every server keeps each record's path and value in memory, but not its body. */
 const ordersPerShard = 100
 
-/** The most shards in one write, which keeps it well below the size limit. Each has up to two records. */
+/** The most shards in one write, which keeps it well below the size limit. Each has up to three records. */
 const maxShardsPerWrite = 20
 
 /** One email about an order. It holds no personal data: the address is looked up when the email is sent. */
@@ -18,6 +18,8 @@ export interface OutboxEmail {
   readonly at: number
   /** For a refund: its amount, and the sum of the order's refunds up to this one. */
   readonly refund?: { readonly amount: number; readonly total: number }
+  /** For a message: the `at` of its text, which is stored with the buyer so that it's erased with them. */
+  readonly messageAt?: number
   /** Set if staff queued it again. */
   readonly isResend?: true
   /** Set if it's a copy of an email that was sent. */
@@ -46,10 +48,10 @@ export interface OrderWithEmails {
 
 type Shard = Readonly<Record<string, readonly OutboxEmail[]>>
 
-/** The part of a shard in `recordPaths.emailExtraOutbox`. `index` is an email's place among all of its order's. */
-type ExtraShard = Readonly<Record<string, readonly { index: number; email: OutboxEmail }[]>>
+/** A part of a shard that has a record of its own. `index` is where an email goes back among its order's. */
+type ShardPart = Readonly<Record<string, readonly { index: number; email: OutboxEmail }[]>>
 
-const shardPrefixes = [recordPaths.emailOutbox, recordPaths.emailExtraOutbox]
+export const shardPrefixes = [recordPaths.emailOutbox, recordPaths.emailExtraOutbox, recordPaths.emailMessageOutbox]
 
 /** A shard's value. It tells whether the body is worth reading. */
 export interface ShardSummary {
@@ -146,42 +148,59 @@ function getShardId(number: number): string {
 
 async function readShard(records: Pick<Transaction, 'readBody'>, id: string): Promise<Shard> {
   const main = (await records.readBody<Shard>(recordPaths.emailOutbox + id)) ?? {}
-  const extra = await records.readBody<ExtraShard>(recordPaths.emailExtraOutbox + id)
-  if (extra === null) return main
+  const extra = await records.readBody<ShardPart>(recordPaths.emailExtraOutbox + id)
+  const messages = await records.readBody<ShardPart>(recordPaths.emailMessageOutbox + id)
 
-  const shard = { ...main }
-  for (const [number, entries] of Object.entries(extra)) {
-    for (const { index, email } of entries) shard[number] = (shard[number] ?? []).toSpliced(index, 0, email)
-  }
-
-  return shard
+  return insertPart(insertPart(main, extra), messages)
 }
 
 /** Writes only the records that change. */
 function writeShard(transaction: Transaction, id: string, before: Shard, after: Shard): void {
-  const [old, { main, extra }] = [splitShard(before), splitShard(after)]
+  const [old, { main, extra, messages }] = [splitShard(before), splitShard(after)]
+  const writePart = (prefix: string, part: ShardPart) => {
+    const emails = Object.values(part).flatMap(entries => entries.map(({ email }) => email))
+    transaction.write(prefix + id, { body: part, value: summarize(emails) })
+  }
 
   if (!isSameJson(main, old.main)) {
     transaction.write(recordPaths.emailOutbox + id, { body: main, value: summarize(Object.values(main).flat()) })
   }
-  if (!isSameJson(extra, old.extra)) {
-    const emails = Object.values(extra).flatMap(entries => entries.map(({ email }) => email))
-    transaction.write(recordPaths.emailExtraOutbox + id, { body: extra, value: summarize(emails) })
-  }
+  if (!isSameJson(extra, old.extra)) writePart(recordPaths.emailExtraOutbox, extra)
+  if (!isSameJson(messages, old.messages)) writePart(recordPaths.emailMessageOutbox, messages)
 }
 
-/** An older release would get stuck on a cancellation email, and record a repeat as sent without sending it. */
-function splitShard(shard: Shard): { main: Shard; extra: ExtraShard } {
-  const isExtra = ({ kind, isRepeat }: OutboxEmail) => kind === 'canceled' || isRepeat
-  const main: Record<string, Shard[string]> = {}
-  const extra: Record<string, ExtraShard[string]> = {}
+/**
+ * An older release would get stuck on a message or a cancellation email, and record a repeat as sent without sending
+ * it. Version 1.4 reads the extra part but not the messages, so they come out first, and its indexes don't count them.
+ */
+function splitShard(shard: Shard): { main: Shard; extra: ShardPart; messages: ShardPart } {
+  const [messages, others] = extractPart(shard, ({ kind }) => kind === 'message')
+  const [extra, main] = extractPart(others, ({ kind, isRepeat }) => kind === 'canceled' || isRepeat === true)
+
+  return { main, extra, messages }
+}
+
+function extractPart(shard: Shard, belongs: (email: OutboxEmail) => boolean): [part: ShardPart, rest: Shard] {
+  const part: Record<string, ShardPart[string]> = {}
+  const rest: Record<string, Shard[string]> = {}
 
   for (const [number, emails] of Object.entries(shard)) {
-    main[number] = emails.filter(email => !isExtra(email))
-    if (emails.some(isExtra)) extra[number] = emails.flatMap((email, index) => (isExtra(email) ? { index, email } : []))
+    rest[number] = emails.filter(email => !belongs(email))
+    if (emails.some(belongs)) part[number] = emails.flatMap((email, index) => (belongs(email) ? { index, email } : []))
   }
 
-  return { main, extra }
+  return [part, rest]
+}
+
+function insertPart(rest: Shard, part: ShardPart | null): Shard {
+  if (part === null) return rest
+
+  const shard = { ...rest }
+  for (const [number, entries] of Object.entries(part)) {
+    for (const { index, email } of entries) shard[number] = (shard[number] ?? []).toSpliced(index, 0, email)
+  }
+
+  return shard
 }
 
 function isSameJson(a: unknown, b: unknown): boolean {

@@ -28,12 +28,13 @@ import type { Block, EmailDocument, EmailLink } from './layout.ts'
 
 export type EmailBuyer = Pick<
   BuyerRecord,
-  'buyer' | 'payerName' | 'language' | 'orderUrl' | 'terms' | 'withdrawalName' | 'withdrawnItems'
+  'buyer' | 'payerName' | 'language' | 'orderUrl' | 'terms' | 'withdrawalName' | 'withdrawnItems' | 'messages'
 >
 
 export interface BuyerEmailInput {
   readonly kind: EmailKind
   readonly refund?: OutboxEmail['refund']
+  readonly messageText?: string | undefined
   readonly order: StoreOrder
   readonly record: EmailBuyer
   /** The shop's public URL. Without one, links are relative to the buyer's order page. */
@@ -81,6 +82,7 @@ const bodies: Record<EmailKind, (context: Context) => Block[]> = {
     ...linkToOrder(context),
     ...summarizeOrder(context),
   ],
+  message: context => [{ type: 'paragraph', text: context.messageText ?? '' }, ...linkToOrder(context)],
 }
 
 /** Writes an email to a buyer, in the language that they chose in the storefront. */

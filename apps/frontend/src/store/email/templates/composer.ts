@@ -1,5 +1,6 @@
 import type { Alert, EmailKind } from '@bazaar/contract'
 import type { PublicUrl } from '../../../http/public-url.ts'
+import { getMessageText } from '../../../orders/buyers/buyer-entry.ts'
 import type { BrandImages } from '../../images/brand-images.ts'
 import type { SkuImages } from '../../images/sku-images.ts'
 import type { StoreOrder } from '../../payments/settlement-types.ts'
@@ -30,7 +31,7 @@ export class EmailComposer {
   }
 
   async composeForBuyer(
-    { kind, refund }: Pick<OutboxEmail, 'kind' | 'refund'>,
+    { kind, refund, messageAt }: Pick<OutboxEmail, 'kind' | 'refund' | 'messageAt'>,
     order: StoreOrder,
     record: EmailBuyer,
   ): Promise<RenderedEmail> {
@@ -44,6 +45,7 @@ export class EmailComposer {
     const document = createBuyerEmail({
       kind: kind as EmailKind,
       refund,
+      messageText: getMessageText(record, messageAt),
       order,
       record: { ...record, orderUrl: record.orderUrl && publicUrl.updateOrderUrl(record.orderUrl) },
       shopUrl: publicUrl.base?.href,

@@ -121,7 +121,9 @@ function ResendRow() {
   )
 }
 
-const buyerEmails: Readonly<Record<EmailKind, { title: string; hint: string }>> = {
+type AutomaticKind = Exclude<EmailKind, 'message'>
+
+const buyerEmails: Readonly<Record<AutomaticKind, { title: string; hint: string }>> = {
   confirmation: { title: t('Order confirmation'), hint: t('With the delivery time and your legal pages') },
   received: { title: t('Order received'), hint: t('While a bank debit is pending') },
   'payment-failed': { title: t('Payment failed'), hint: t('When a bank debit fails') },
@@ -133,7 +135,7 @@ const buyerEmails: Readonly<Record<EmailKind, { title: string; hint: string }>> 
 }
 
 function BuyerEmailsCard() {
-  const [previewKind, setPreviewKind] = useState<EmailKind | null>(null)
+  const [previewKind, setPreviewKind] = useState<AutomaticKind | null>(null)
   const emails = Object.entries(buyerEmails).filter(([kind]) => kind !== 'withdrawal' || isEuStore.value)
 
   return (
@@ -144,7 +146,7 @@ function BuyerEmailsCard() {
             <Button
               variant="link"
               aria-label={t('Preview: {name}', { name: title })}
-              onClick={() => setPreviewKind(kind as EmailKind)}
+              onClick={() => setPreviewKind(kind as AutomaticKind)}
               label={t('Preview')}
             />
           </ListRow>
@@ -155,7 +157,7 @@ function BuyerEmailsCard() {
   )
 }
 
-function PreviewDialog({ kind, onClose }: { kind: EmailKind; onClose: () => void }) {
+function PreviewDialog({ kind, onClose }: { kind: AutomaticKind; onClose: () => void }) {
   const [preview, setPreview] = useState<EmailPreview | null>(null)
   const { run, error } = useAction()
 

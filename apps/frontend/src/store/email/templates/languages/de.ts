@@ -42,6 +42,10 @@ export const germanWording: Wording = {
       intro: ({ number, storeName, withdrawalTime, isPartlyWithdrawn }) =>
         `Sie haben den Vertrag über die Bestellung Nr. ${number} bei ${storeName} ${isPartlyWithdrawn ? 'teilweise ' : ''}widerrufen. Ihre Erklärung ist am ${withdrawalTime} bei uns eingegangen.`,
     },
+    message: {
+      heading: 'Eine Nachricht zu Ihrer Bestellung',
+      intro: ({ number, orderDate }) => `wir schreiben Ihnen zu Ihrer Bestellung Nr. ${number} vom ${orderDate}.`,
+    },
   },
   subject: (heading, number) => `${heading} (Nr. ${number})`,
   greeting: name => (name === '' ? 'Guten Tag,' : `Guten Tag ${name},`),

@@ -40,6 +40,10 @@ export const englishWording: Wording = {
       intro: ({ number, storeName, withdrawalTime, isPartlyWithdrawn }) =>
         `You have withdrawn from the contract for ${isPartlyWithdrawn ? 'part of ' : ''}order #${number} at ${storeName}. We received your withdrawal on ${withdrawalTime}.`,
     },
+    message: {
+      heading: 'A message about your order',
+      intro: ({ number, orderDate }) => `We’re writing to you about order #${number}, placed on ${orderDate}.`,
+    },
   },
   subject: (heading, number) => `${heading} (#${number})`,
   greeting: name => (name === '' ? 'Hello,' : `Hi ${name},`),

@@ -39,6 +39,10 @@ export const spanishWording: Wording = {
       intro: ({ number, storeName, withdrawalTime, isPartlyWithdrawn }) =>
         `Has desistido ${isPartlyWithdrawn ? 'parcialmente ' : ''}del contrato del pedido n.º ${number} en ${storeName}. Recibimos tu declaración el ${withdrawalTime}.`,
     },
+    message: {
+      heading: 'Un mensaje sobre tu pedido',
+      intro: ({ number, orderDate }) => `Te escribimos en relación con el pedido n.º ${number} del ${orderDate}.`,
+    },
   },
   subject: (heading, number) => `${heading} (n.º ${number})`,
   greeting: name => (name === '' ? 'Hola:' : `Hola, ${name}:`),

@@ -41,6 +41,10 @@ export const frenchWording: Wording = {
       intro: ({ number, storeName, withdrawalTime, isPartlyWithdrawn }) =>
         `Vous avez exercé votre droit de rétractation pour ${isPartlyWithdrawn ? 'une partie de ' : ''}la commande n° ${number} chez ${storeName}. Nous avons reçu votre déclaration le ${withdrawalTime}.`,
     },
+    message: {
+      heading: 'Un message concernant votre commande',
+      intro: ({ number, orderDate }) => `Nous vous écrivons au sujet de la commande n° ${number} du ${orderDate}.`,
+    },
   },
   subject: (heading, number) => `${heading} (n° ${number})`,
   greeting: name => (name === '' ? 'Bonjour,' : `Bonjour ${name},`),
