@@ -41,3 +41,17 @@ t.test('the owner can map a metafield, now or in an earlier import', async t => 
     t.strictSame((await read(file, options)).products, [{ name: 'Pegs', price: 6, quantity: 50 }])
   }
 })
+
+t.test("a custom field that may hold a count doesn't hide a product, but one about visibility does", async t => {
+  const listNames = async (name: string, cell: string) => {
+    const { products } = await read(`Name;Price;${name} (product.metafields.custom.a)\nPegs;6;${cell}\nMug;9;`)
+    return products.map(product => product.name)
+  }
+
+  for (const name of ['Availability', 'Available', 'Verfügbar', 'Disponible']) {
+    t.strictSame(await listNames(name, '0'), ['Pegs', 'Mug'], name)
+  }
+
+  t.strictSame(await listNames('Available', 'false'), ['Mug'])
+  t.strictSame(await listNames('Available online', '0'), ['Mug'])
+})

@@ -58,6 +58,8 @@ const maxStatusLength = 40
 /** No column spells its answers in more ways, which spares reading each cell of a column of barcodes. */
 const maxAnswerSpellings = 50
 
+const availabilityPattern = /^(?:available|availability|verfugbar|disponibi?le|disponivel|beschikbaar)$/
+
 const bracketsPattern = /\(.*\)|\[.*\]/g
 
 /** Where a heading says that a product is shown. Later ones say more about an online store. */
@@ -89,8 +91,15 @@ export function mapYesNoColumns(
     .filter(column => !isCustomFieldHeading(headers[column] ?? ''))
     .filter(column => readUntrackedAnswer(headers[column] ?? '') !== null && isYesNoColumn(getCells(column)))
   if (getKnownVisibilityColumns(headers, columns).length === 0) {
-    columns.shown = pickVisibilityColumns(unknown, headers, getCells)
+    const candidates = unknown.filter(column => !isCustomCount(headers[column] ?? '', getCells(column)))
+    columns.shown = pickVisibilityColumns(candidates, headers, getCells)
   }
+}
+
+/** In a custom field named `Availability`, a 0 may count items or days to wait, so it must not hide the product. */
+function isCustomCount(heading: string, cells: readonly string[]): boolean {
+  const name = normalizeHeader(heading.replaceAll(bracketsPattern, ''))
+  return isCustomFieldHeading(heading) && availabilityPattern.test(name) && cells.every(text => /^\d*$/.test(text))
 }
 
 /** A status isn't among them, because an active product may still be hidden from the online store. */
