@@ -33,7 +33,7 @@ const goTo = (fragment: string) => page.evaluate(`location.hash = '${fragment}'`
 
 t.test('the shipping email lists only the mug', async t => {
   const { text } = await store.requestOrThrow('GET', `/orders/${number}/emails/shipped`)
-  t.match(text, /In this package\W+Mug/)
+  t.match(text, /Items shipped\W+Mug/)
   t.notMatch(text, 'Workshop seat')
 })
 

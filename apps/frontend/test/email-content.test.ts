@@ -208,7 +208,7 @@ t.test('only the list of what is in the package leaves out an item that needs no
   const lines = [...order.lines, { name: 'SEAT', title: 'Workshop seat', quantity: 1, returned: 0, price: 65 }]
   const input = { order: { ...order, lines }, needsShipping: (sku: string) => sku !== 'SEAT' }
 
-  t.match(render({ ...input, kind: 'shipped' }).text, /In this package\W+T-Shirt/)
+  t.match(render({ ...input, kind: 'shipped' }).text, /Items shipped\W+T-Shirt/)
   t.notMatch(render({ ...input, kind: 'shipped' }).text, 'Workshop seat')
   t.match(render({ ...input, kind: 'confirmation' }).text, 'Workshop seat')
 })

@@ -40,3 +40,15 @@ t.test('a street that reads like a date is fetched whatever the order’s date',
   const { data } = await fetchOrderPage(toQuery('12 May Street'), newestCursor, 50)
   t.strictSame(toNumbers(data), [5])
 })
+
+t.test('a date in a product’s title finds its orders whatever their date', async t => {
+  const tickets = ['Launch, May 1', 'Launch, May 15', 'Friday Jazz', 'Launch'].map(
+    (title, index) => ({ ...details, number: index + 1, lines: [{ name: 'TIX', title }] }) as OrderWithBuyer,
+  )
+  const find = (search: string) => toNumbers(tickets.filter(createQueryMatcher(toQuery(search))))
+
+  t.strictSame(find('Launch, May 1'), [1])
+  t.strictSame(find('may 15'), [2])
+  t.strictSame(find('friday jazz'), [3])
+  t.strictSame(find('launch 2020-01-01'), [1, 2, 4])
+})

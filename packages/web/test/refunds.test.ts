@@ -3,8 +3,9 @@ import type { OrderDetails } from '@bazaar/contract'
 import { sumAmounts } from '@bazaar/contract/api/money'
 import t from 'tap'
 import { cachedOrders, cacheFetchedOrders, cacheOrders } from '../src/admin/orders/order-cache.ts'
+import { summarizeLines } from '../src/admin/orders/order-helpers.ts'
 import { canRefund, getOrderStatus } from '../src/admin/orders/order-status.ts'
-import { waiveRefund } from '../src/admin/orders/order-updates.ts'
+import { settleOrder, waiveRefund } from '../src/admin/orders/order-updates.ts'
 import {
   describeRefundEffects,
   explainNoRefund,
@@ -115,6 +116,35 @@ t.test('typing an amount records only the returns that the seller chose', async 
   t.equal(suggestRefundAmount(unshipped, draft), 71.33)
   t.equal(typeAmount(draft, '5').quantities.size, 0)
   t.strictSame(typeAmount(chooseItems(unshipped, draft, oneRecord), '5').quantities, oneRecord)
+})
+
+const recordsAndPoster = [...createOrder().lines, { name: 'Poster', quantity: 1, price: 0, returned: 0 }]
+
+t.test('an unshipped order of several products starts empty, unless it is wholly withdrawn', async t => {
+  const select = (payment: object) =>
+    getDefaultSelection(createOrder(payment, { packed: false, lines: recordsAndPoster }))
+
+  t.strictSame(select({}), { quantities: new Map(), includesShipping: false })
+  t.strictSame(Object.fromEntries(select({ withdrawnAt: '2027-03-17T10:00:00.000Z' }).quantities), { LP: 3, Poster: 1 })
+})
+
+t.test('the summary of items leaves out or marks what was taken back', async t => {
+  const order = createOrder({}, { lines: recordsAndPoster })
+
+  t.equal(summarizeLines(withReturns(order, oneRecord)), '2 × LP, Poster')
+  t.equal(summarizeLines(withReturns(order, new Map([['LP', 3]]))), 'Poster')
+  t.equal(summarizeLines(withReturns(order, selectAllItems(order))), 'Taken back: 3 × LP, Poster')
+  t.equal(summarizeLines({ ...order, state: 'cancelled' }), 'Taken back: 3 × LP, Poster')
+  t.equal(summarizeLines({ ...order, state: 'cancelled', paidAt: null }), '3 × LP, Poster')
+})
+
+t.test('the read of Stripe is skipped on an older server, but not after another error', async t => {
+  const data = createOrder()
+  mockApi(createFailure('NOT_FOUND', {}, 404), { data })
+  t.strictSame(await settleOrder(1), data)
+
+  mockApi(createFailure('STORE_CLOSED'), { data })
+  await t.rejects(settleOrder(1), { reason: 'STORE_CLOSED' })
 })
 
 t.test('shipping is refunded with part of an order only on request', async t => {

@@ -71,7 +71,8 @@ export async function refundInDialog(step: Step, input: DialogInput = {}): Promi
 /** Everything is selected only if nothing is owed yet, and the whole order is evidently meant. */
 function getPreselection(books: Books): plan.RefundSelection {
   const { isWithdrawalOpen, kept } = books
-  const isWhole = books.isCanceled || (isWithdrawalOpen ? !books.withdrawal.isPartial : books.isShipped === false)
+  const isOneUnshippedProduct = books.isShipped === false && kept.size < 2
+  const isWhole = books.isCanceled || (isWithdrawalOpen ? !books.withdrawal.isPartial : isOneUnshippedProduct)
   if (isWhole && books.owed === 0) return { quantities: kept, includesShipping: true }
   return { quantities: new Map(), includesShipping: isWithdrawalOpen && kept.size === 0 }
 }

@@ -13,15 +13,17 @@ import { formatCurrency } from '../state/format.ts'
 import { Field, TextField } from '../ui/fields.tsx'
 import { Notice } from '../ui/layout.tsx'
 import { isRefundedOnCancellation, submitCancellation } from './cancel-order.ts'
+import { MissingItemsNotice } from './missing-items-notice.tsx'
 import { type DialogState, OrderDialog } from './order-dialog.tsx'
 import { countUnreturnedUnits } from './order-helpers.ts'
 import { canRefund, listProblems } from './order-status.ts'
 import { formatDuration } from './order-timeline.ts'
-import { shipOrder, updateOrderIfUnchanged } from './order-updates.ts'
+import { assertUnchangedInStripe, shipOrder, updateOrderIfUnchanged } from './order-updates.ts'
 import { manualRefundHint } from './refund-form.ts'
 import { RefundMethodField } from './refund-method-field.tsx'
 import { getDueAfterCancellation, getRefundableAmount, isStillInShop } from './refund-plan.ts'
 import { RestockField, useRestockChoice } from './restock-choice.tsx'
+import { EarlierRefunds, StripeCheckStatus, useStripeCheck } from './stripe-check.tsx'
 
 /** Ships an order with an optional tracking number, or corrects the tracking of one that has shipped. */
 export function TrackingDialog({ state }: { state: DialogState }) {
@@ -51,6 +53,7 @@ export function TrackingDialog({ state }: { state: DialogState }) {
           {t('Ship it only if they’ve told you that they still want it.')}
         </Notice>
       )}
+      <MissingItemsNotice order={order} />
       <TextField
         label={t('Tracking number')}
         autofocus
@@ -101,10 +104,19 @@ export function ReservationDialog({ state }: { state: DialogState }) {
 
 export function CancelDialog({ state }: { state: DialogState }) {
   const { order } = state
+  const isCheckingStripe = useStripeCheck(state)
   const isPaid = order.state === 'placed'
   const restockChoice = useRestockChoice(order, { isOnByDefault: !isPaid || isStillInShop(order) })
   const [method, setMethod] = useState<RefundMethod>()
   const title = t('Cancel order #{number}?', { number: order.number })
+
+  if (isCheckingStripe) {
+    return (
+      <OrderDialog state={state} title={title} dismissLabel={t('Keep order')}>
+        <StripeCheckStatus />
+      </OrderDialog>
+    )
+  }
 
   if (order.state === 'cancelled' || order.payment?.dispute !== undefined) {
     return (
@@ -128,11 +140,15 @@ export function CancelDialog({ state }: { state: DialogState }) {
     label: refundsNow ? t('Cancel and refund {amount}', values) : t('Cancel order'),
     isDangerous: true,
     isDisabled: isChecking,
-    run: () => submitCancellation(order, restock, method),
+    run: async () => {
+      if (refundsNow && method === undefined) await assertUnchangedInStripe(order)
+      await submitCancellation(order, restock, method)
+    },
   }
 
   return (
     <OrderDialog state={state} title={title} action={action} dismissLabel={t('Keep order')}>
+      <EarlierRefunds order={order} />
       {refundsNow && canRefund(order) && <RefundMethodField order={order} method={method} onChange={setMethod} />}
       {refundsNow && (
         <p>{method ? manualRefundHint : t('{amount} goes back to the original payment method.', values)}</p>

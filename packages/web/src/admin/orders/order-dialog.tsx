@@ -43,6 +43,8 @@ export interface DialogState {
   readonly isBusy: boolean
   readonly error: ApiRequestError | null
   readonly close: () => void
+  /** Shows the order that `load` returns, or else its error. */
+  readonly reload: (load: () => Promise<OrderWithBuyer>) => Promise<unknown>
   /** Closes the dialog if the action succeeds. */
   readonly submit: (action: () => Promise<unknown>) => Promise<void>
 }
@@ -52,6 +54,7 @@ export function useDialogState(latest: OrderWithBuyer): DialogState {
   const [name] = useState(route.peek().action)
   const { run, isBusy, error } = useAction()
   const close = () => closeDialog(order.number, name)
+  const reload = (load: () => Promise<OrderWithBuyer>) => run(async () => setOrder(await load()))
 
   const submit = async (action: () => Promise<unknown>) => {
     const succeeded = await run(() => explainingConflicts(order, action))
@@ -59,7 +62,7 @@ export function useDialogState(latest: OrderWithBuyer): DialogState {
     else setOrder(cachedOrders.peek().get(order.number) ?? order)
   }
 
-  return { order, isBusy: isBusy || hasPendingRequest(`/orders/${order.number}`), error, close, submit }
+  return { order, isBusy: isBusy || hasPendingRequest(`/orders/${order.number}`), error, close, reload, submit }
 }
 
 interface OrderDialogProps extends Slots<'children'> {

@@ -63,8 +63,17 @@ export const getLineTitle = ({ name, title = name }: Pick<OrderLine, 'name' | 't
 export const getOrderedTitle = ({ lines }: OrderDetails, name: string): string =>
   getLineTitle(lines.find(line => line.name === name) ?? { name })
 
-export const summarizeLines = ({ lines }: OrderDetails): string =>
-  lines.map(line => (line.quantity > 1 ? `${line.quantity} × ${getLineTitle(line)}` : getLineTitle(line))).join(', ')
+const formatUnits = (title: string, units: number): string => (units > 1 ? `${units} × ${title}` : title)
+
+/** Lists what the customer keeps. If that's nothing, it lists what they had ordered, marked as taken back. */
+export function summarizeLines(order: OrderDetails): string {
+  const isCanceledSale = order.state === 'cancelled' && Boolean(order.paidAt)
+  const kept = isCanceledSale ? [] : getUnreturnedLines(order)
+  if (kept.length > 0) return kept.map(({ title, units }) => formatUnits(title, units)).join(', ')
+
+  const items = order.lines.map(line => formatUnits(getLineTitle(line), line.quantity)).join(', ')
+  return items && t('Taken back: {items}', { items })
+}
 
 /** The customer number that an integration has set. The online store's own is only there to apply purchase limits. */
 export const getCustomerNumber = (order: OrderDetails): string | undefined =>

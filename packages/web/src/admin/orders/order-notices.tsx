@@ -13,12 +13,13 @@ import { isOwner } from '../state/shop-state.ts'
 import { Button, ButtonLink } from '../ui/button.tsx'
 import { Notice } from '../ui/layout.tsx'
 import { buildMailtoHref } from './customer-section.tsx'
+import { MissingItemsNotice } from './missing-items-notice.tsx'
 import type { OrderControls } from './order-actions.tsx'
 import { openDialog } from './order-dialog.tsx'
 import { isOnlineOrder } from './order-helpers.ts'
 import { formatDay, formatOrderTime, formatTimeLeft } from './order-labels.tsx'
 import { isRefundUnderway, listProblems, type OrderProblem } from './order-status.ts'
-import { releaseRefund, resolveWithdrawal, waiveRefund } from './order-updates.ts'
+import { assertUnchangedInStripe, releaseRefund, resolveWithdrawal, waiveRefund } from './order-updates.ts'
 import {
   getDefaultSelection,
   getFailedRefundAmount,
@@ -65,6 +66,7 @@ export function OrderNotices(props: NoticeProps) {
           {actions}
         </div>,
       ])}
+      <MissingItemsNotice order={props.order} />
       {listPaymentRemarks(props.order).map(remark => (
         <Notice key={remark} isNeutral>
           {remark}
@@ -188,6 +190,10 @@ function describeFailedRefund({ order, variant, controls, emails }: ProblemProps
 
 function describeUnconfirmedRefund({ order, variant, controls }: ProblemProps): ProblemNotice {
   const amount = order.payment?.unconfirmedRefund?.amount ?? 0
+  const release = async () => {
+    await assertUnchangedInStripe(order)
+    await releaseRefund(order)
+  }
 
   return {
     title: t('Stripe never confirmed a refund of {amount}', { amount: formatCurrency(amount) }),
@@ -197,7 +203,7 @@ function describeUnconfirmedRefund({ order, variant, controls }: ProblemProps): 
         <StripeLink order={order} variant={variant} label={t('View in Stripe')} />
         <Button
           disabled={controls.isBusy}
-          onClick={() => controls.run(() => releaseRefund(order))}
+          onClick={() => controls.run(release)}
           label={t('Release and refund again')}
         />
       </>

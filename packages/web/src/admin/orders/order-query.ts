@@ -73,7 +73,7 @@ function getDateRange({ text, period }: OrderListFilter): readonly [from: string
 /** Tests everything but the search words, since the server knows best where those match. */
 function createFilterMatcher(query: OrderListFilter): (order: OrderWithBuyer) => boolean {
   const { text, tab, channel, showsAbandoned } = query
-  const { number, street } = parseOrderSearch(text)
+  const { number, literal } = parseOrderSearch(text)
   const range = getDateRange(query)
   const isInRange = ({ createdAt }: OrderWithBuyer) =>
     range === null || (toShopDate(createdAt) >= range[0] && toShopDate(createdAt) <= range[1])
@@ -81,7 +81,7 @@ function createFilterMatcher(query: OrderListFilter): (order: OrderWithBuyer) =>
   return order => {
     if (isKnownAs(order, number)) return true
     if (!showsAbandoned && isAbandonedCart(order)) return false
-    if (!isInRange(order) && !street?.matches(order)) return false
+    if (!isInRange(order) && !literal?.matches(order)) return false
     return (text !== '' || tabs[tab].matches(order)) && channelMatchers[channel](order)
   }
 }
@@ -106,7 +106,7 @@ export async function fetchOrderPage(query: OrderListFilter, before: number, lim
 
     const params = [
       filter,
-      range !== null && filter !== search.street?.filter && `from=${range[0]}&to=${range[1]}`,
+      range !== null && filter !== search.literal?.filter && `from=${range[0]}&to=${range[1]}`,
       !showsAbandoned && 'abandoned=false',
       `before=${before}&limit=${limit}`,
     ]

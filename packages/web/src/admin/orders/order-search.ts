@@ -21,8 +21,8 @@ interface OrderSearch {
   date: string | null
   /** Query strings for `GET /orders`, whose results must be merged. */
   filters: readonly string[]
-  /** Set if the date could be part of a street's name instead. Such orders match whatever their date. */
-  street?: { filter: string; matches: (order: OrderWithBuyer) => boolean }
+  /** Set if the date could be part of a street or a product's title instead. Such orders match whatever their date. */
+  literal?: { filter: string; matches: (order: OrderWithBuyer) => boolean }
   /** Applies the same search to an order that is already loaded. */
   matches: (order: OrderWithBuyer) => boolean
 }
@@ -43,8 +43,29 @@ export function parseOrderSearch(text: string): OrderSearch {
   }
 
   const { date, dateText, keywords } = extractDate(text.trim(), new Date(today.peek()))
-  const matchesDate = ({ createdAt }: OrderWithBuyer) => date === null || toShopDate(createdAt) === date
-  if (keywords === '') return { number: null, date, filters: [''], matches: matchesDate }
+  const { number, filters, matches } = parseKeywords(keywords)
+  if (date === null) return { number, date, filters, matches }
+
+  const isOnStreet = createStreetMatcher(dateText)
+  const matchesText = createKeywordMatcher(text)
+  const literal = {
+    filter: `search=${encodeURIComponent(text)}`,
+    matches: (order: OrderWithBuyer) => hasProductWith(order, dateText) || (keywords !== '' && isOnStreet(order)),
+  }
+  return {
+    number,
+    date,
+    filters: [...filters, literal.filter],
+    literal,
+    matches: order =>
+      isKnownAs(order, number) ||
+      (toShopDate(order.createdAt) === date && matches(order)) ||
+      (literal.matches(order) && matchesText(order)),
+  }
+}
+
+function parseKeywords(keywords: string): Pick<OrderSearch, 'number' | 'filters' | 'matches'> {
+  if (keywords === '') return { number: null, filters: [''], matches: () => true }
 
   const encoded = encodeURIComponent(keywords)
   const filters = [`search=${encoded}`]
@@ -52,19 +73,7 @@ export function parseOrderSearch(text: string): OrderSearch {
 
   const number = orderNumberPattern.test(keywords) ? Number(keywords) : null
   const matchesKeywords = createKeywordMatcher(keywords)
-  const matches = (order: OrderWithBuyer) => isKnownAs(order, number) || (matchesDate(order) && matchesKeywords(order))
-  if (date === null) return { number, date, filters, matches }
-
-  const isOnStreet = createStreetMatcher(dateText)
-  const matchesText = createKeywordMatcher(text)
-  const street = { filter: `search=${encodeURIComponent(text)}`, matches: isOnStreet }
-  return {
-    number,
-    date,
-    filters: [...filters, street.filter],
-    street,
-    matches: order => matches(order) || (isOnStreet(order) && matchesText(order)),
-  }
+  return { number, filters, matches: order => isKnownAs(order, number) || matchesKeywords(order) }
 }
 
 function createKeywordMatcher(keywords: string): (order: OrderWithBuyer) => boolean {
@@ -83,6 +92,15 @@ function createKeywordMatcher(keywords: string): (order: OrderWithBuyer) => bool
 function createStreetMatcher(dateText: string): (order: OrderWithBuyer) => boolean {
   const words = parseSearch(dateText)
   return order => words.every(word => word.isInBuyer({ ...describeOrder(order).buyer, text: '', phone: '' }))
+}
+
+const splitWords = (text: string): string[] => text.toLowerCase().match(/[\p{L}\p{N}]+/gu) ?? []
+
+/** Only whole words count, so that "May 1" doesn't find the concert on May 15. */
+function hasProductWith({ lines }: OrderWithBuyer, dateText: string): boolean {
+  const dateWords = splitWords(dateText)
+  const names = lines.flatMap(line => [getLineTitle(line), line.name])
+  return names.map(splitWords).some(words => dateWords.every(word => words.includes(word)))
 }
 
 /** Cached, because every keystroke searches all loaded orders. */

@@ -1,6 +1,7 @@
 /** An order shows one status: its most urgent problem, or else how far it has come. */
 import type { OrderDetails } from '@bazaar/contract'
 import { refundRetryWindowMs } from '@bazaar/contract/api/limits'
+import { sumIssuedRefunds } from '@bazaar/contract/api/money'
 import { hasOpenWithdrawal, isAbandonedCart, isPickedUp, isPickup } from '@bazaar/contract/api/order-status'
 import { serverNow } from '../../shared/clock.ts'
 import { t } from '../../shared/i18n.ts'
@@ -58,6 +59,9 @@ export function getOrderStatus(order: OrderDetails): OrderDisplayStatus {
 /** Whether a refund has been requested that Stripe has yet to accept or reject. */
 export const isRefundUnderway = ({ payment }: OrderDetails): boolean =>
   (payment?.unconfirmedRefund ?? payment?.requestedRefundTotal) !== undefined
+
+export const isPartlyRefunded = (order: OrderDetails): boolean =>
+  sumIssuedRefunds(order) > 0 && getRefundableAmount(order) > 0
 
 /** Stripe allows no refund during a dispute, and the shop sends one refund at a time. */
 export const canRefund = (order: OrderDetails): boolean =>

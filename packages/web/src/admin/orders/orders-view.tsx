@@ -6,7 +6,7 @@ import { formatCurrency } from '../state/format.ts'
 import { buildHref, replaceRoute, route } from '../state/router.ts'
 import { Button } from '../ui/button.tsx'
 import { ErrorAlert } from '../ui/form.tsx'
-import { EmptyState, PageHeader } from '../ui/layout.tsx'
+import { Badge, EmptyState, PageHeader } from '../ui/layout.tsx'
 import { handleRowClick, SplitView } from '../ui/split-view.tsx'
 import { cachedOrders, listedOrderNumbers } from './order-cache.ts'
 import { exportOrders } from './order-export.ts'
@@ -26,6 +26,7 @@ import {
 } from './order-list.ts'
 import { OrderPanel } from './order-panel.tsx'
 import { isOrderTab } from './order-query.ts'
+import { isPartlyRefunded } from './order-status.ts'
 
 export function OrdersView() {
   const { itemId } = route.value
@@ -116,6 +117,7 @@ function OrderRow({ order, isOpen }: { order: OrderWithBuyer; isOpen: boolean })
       <span class="date quiet">{formatOrderTime(Date.parse(createdAt ?? ''))}</span>
       <span class="status">
         <StatusBadge order={order} />
+        {isPartlyRefunded(order) && <Badge>{t('Partly refunded')}</Badge>}
       </span>
       <span class="money">{formatCurrency(type === 'sell' ? -total : total)}</span>
     </a>

@@ -12,7 +12,7 @@ import { type DialogState, OrderDialog } from './order-dialog.tsx'
 import { getLineTitle, isOnlineOrder, isSentByStripe } from './order-helpers.ts'
 import { ItemRow } from './order-items.tsx'
 import { canRefund } from './order-status.ts'
-import { updateOrderIfUnchanged } from './order-updates.ts'
+import { assertUnchangedInStripe, updateOrderIfUnchanged } from './order-updates.ts'
 import {
   describeRefundEffects,
   explainNoRefund,
@@ -42,6 +42,7 @@ import {
   withReturns,
 } from './refund-plan.ts'
 import { RestockField, useRestockChoice } from './restock-choice.tsx'
+import { EarlierRefunds, StripeCheckStatus, useStripeCheck } from './stripe-check.tsx'
 
 /** Like `useState`, but starts over when someone else has returned items or refunded, since the choice may not fit. */
 function useChoice<Choice>(order: OrderDetails, getDefault: () => Choice): [Choice, (choice: Choice) => void] {
@@ -53,6 +54,7 @@ function useChoice<Choice>(order: OrderDetails, getDefault: () => Choice): [Choi
 
 export function RefundDialog({ state }: { state: DialogState }) {
   const { order } = state
+  const isCheckingStripe = useStripeCheck(state)
   const [selection, setSelection] = useChoice<RefundDraft>(order, () => getDefaultSelection(order))
   const [reason, setReason] = useState('')
   const [method, setMethod] = useState(getDefaultRefundMethod(order))
@@ -69,6 +71,14 @@ export function RefundDialog({ state }: { state: DialogState }) {
   const { restock } = restockChoice
 
   const title = t('Refund order #{number}', { number: order.number })
+  if (isCheckingStripe) {
+    return (
+      <OrderDialog state={state} title={title}>
+        <StripeCheckStatus />
+      </OrderDialog>
+    )
+  }
+
   if (!canRefund(order)) {
     return (
       <OrderDialog state={state} title={title}>
@@ -83,11 +93,15 @@ export function RefundDialog({ state }: { state: DialogState }) {
   const action = {
     label: isSentByStripe(order, method) ? t('Refund {amount}', values) : t('Record {amount} refund', values),
     isDisabled: amount === 0 || restockChoice.isChecking,
-    run: () => submitRefund(order, { quantities, includesShipping, restock, amount, method, reason: reason.trim() }),
+    run: async () => {
+      if (isSentByStripe(order, method)) await assertUnchangedInStripe(order)
+      await submitRefund(order, { quantities, includesShipping, restock, amount, method, reason: reason.trim() })
+    },
   }
 
   return (
     <OrderDialog state={state} title={title} action={action}>
+      <EarlierRefunds order={order} />
       <ItemPicker order={order} quantities={quantities} onChange={selectItems} />
       {shipping > 0 && (
         <Checkbox

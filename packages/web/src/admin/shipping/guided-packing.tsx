@@ -5,6 +5,7 @@ import { useEffect, useState } from 'preact/hooks'
 import { catchApiError } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
 import { useAction } from '../../shared/ui/hooks.ts'
+import { missingProducts } from '../orders/missing-products.ts'
 import { cachedOrders, loadOrder } from '../orders/order-cache.ts'
 import { buildHref } from '../state/router.ts'
 import { Button } from '../ui/button.tsx'
@@ -17,7 +18,6 @@ import {
   advanceToNextOrder,
   claimNextOrder,
   getOtherPacker,
-  missingProducts,
   packableOrders,
   releaseOrderClaim,
 } from './packing-claims.ts'

@@ -1,12 +1,13 @@
 import type { OrderWithBuyer } from '@bazaar/contract'
+import { isPickup } from '@bazaar/contract/api/order-status'
 import { signal } from '@preact/signals'
 import { useEffect } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
+import { getMissingProducts, lateItemHint } from '../orders/missing-products.ts'
 import { getOrderedTitle } from '../orders/order-helpers.ts'
 import { Button } from '../ui/button.tsx'
 import { Dialog, DialogActions } from '../ui/dialog.tsx'
 import { maxNamedOrders } from './notices.tsx'
-import { getMissingProducts } from './packing-claims.ts'
 import { setSelected } from './selection.ts'
 
 type Choice = 'include' | 'skip' | 'cancel'
@@ -15,6 +16,7 @@ interface Question {
   /** One for each order with a missing item. */
   readonly descriptions: readonly string[]
   readonly hasOtherOrders: boolean
+  readonly hasParcels: boolean
   readonly resolve: (choice: Choice) => void
 }
 
@@ -27,7 +29,12 @@ export async function askAboutMissingItems(orders: readonly OrderWithBuyer[]): P
 
   const others = orders.filter(order => !waiting.includes(order))
   const choice = await new Promise<Choice>(resolve => {
-    question.value = { descriptions: waiting.map(describeMissingItems), hasOtherOrders: others.length > 0, resolve }
+    question.value = {
+      descriptions: waiting.map(describeMissingItems),
+      hasOtherOrders: others.length > 0,
+      hasParcels: !waiting.every(isPickup),
+      resolve,
+    }
   })
   if (choice === 'cancel') return []
   if (choice === 'include') return orders
@@ -52,7 +59,7 @@ export function MissingItemsDialog() {
   useEffect(() => () => answer('cancel'), [])
   if (question.value === null) return null
 
-  const { descriptions, hasOtherOrders } = question.value
+  const { descriptions, hasOtherOrders, hasParcels } = question.value
   const count = descriptions.length
 
   return (
@@ -63,6 +70,7 @@ export function MissingItemsDialog() {
         ))}
         {count > maxNamedOrders && <p>…</p>}
       </div>
+      {hasParcels && <p class="quiet">{lateItemHint}</p>}
       <DialogActions onCancel={() => answer('cancel')}>
         <Button onClick={() => answer('include')} label={t('Continue anyway')} />
         {hasOtherOrders && (

@@ -1,12 +1,13 @@
 import type { OrderWithBuyer } from '@bazaar/contract'
 import { t } from '../../shared/i18n.ts'
 import { useAction } from '../../shared/ui/hooks.ts'
+import { missingProducts } from '../orders/missing-products.ts'
 import { buildHref } from '../state/router.ts'
 import { getProductTitle } from '../state/shop-state.ts'
 import { Button } from '../ui/button.tsx'
 import { ErrorAlert } from '../ui/form.tsx'
 import { Notice } from '../ui/layout.tsx'
-import { markProductFound, missingProducts } from './packing-claims.ts'
+import { markProductFound } from './packing-claims.ts'
 import { skippedOrderMessages } from './shipments.ts'
 
 /** The most orders that a notice names. Its title still counts all of them. */

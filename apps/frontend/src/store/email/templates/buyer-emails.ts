@@ -62,7 +62,7 @@ const bodies: Record<EmailKind, (context: Context) => Block[]> = {
   confirmation: describePurchase,
   shipped: context => [
     ...describeTracking(context),
-    listItems(context, context.wording.labels.inThisPackage, 'packed'),
+    listItems(context, context.wording.labels.itemsShipped, 'packed'),
     ...describeDelivery(context),
   ],
   pickup: context => [

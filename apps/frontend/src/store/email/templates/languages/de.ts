@@ -74,7 +74,7 @@ export const germanWording: Wording = {
     trackingNumber: 'Sendungsnummer',
     withdraw: 'Vertrag widerrufen',
     orderSummary: 'Bestellübersicht',
-    inThisPackage: 'In diesem Paket',
+    itemsShipped: 'Versendete Artikel',
     returnedSoFar: 'Bisher retournierte oder stornierte Artikel',
     total: 'Gesamtbetrag',
     shippingTo: 'Lieferadresse',

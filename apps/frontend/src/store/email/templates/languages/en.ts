@@ -68,7 +68,7 @@ export const englishWording: Wording = {
     trackingNumber: 'Tracking number',
     withdraw: 'Withdraw from contract',
     orderSummary: 'Order summary',
-    inThisPackage: 'In this package',
+    itemsShipped: 'Items shipped',
     returnedSoFar: 'Items returned or removed so far',
     total: 'Total',
     shippingTo: 'Shipping to',

@@ -72,7 +72,7 @@ export const spanishWording: Wording = {
     trackingNumber: 'Número de seguimiento',
     withdraw: 'Desistir del contrato aquí',
     orderSummary: 'Resumen del pedido',
-    inThisPackage: 'En este paquete',
+    itemsShipped: 'Artículos enviados',
     returnedSoFar: 'Artículos devueltos o cancelados hasta ahora',
     total: 'Total',
     shippingTo: 'Dirección de envío',

@@ -74,7 +74,7 @@ export const frenchWording: Wording = {
     trackingNumber: 'Numéro de suivi',
     withdraw: 'Renoncer au contrat ici',
     orderSummary: 'Récapitulatif de la commande',
-    inThisPackage: 'Dans ce colis',
+    itemsShipped: 'Articles expédiés',
     returnedSoFar: 'Articles retournés ou annulés à ce jour',
     total: 'Total',
     shippingTo: 'Adresse de livraison',

@@ -38,7 +38,7 @@ export interface Wording {
       | 'trackingNumber'
       | 'withdraw'
       | 'orderSummary'
-      | 'inThisPackage'
+      | 'itemsShipped'
       | 'returnedSoFar'
       | 'total'
       | 'shippingTo'
