@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs'
 import t, { type Test } from 'tap'
 import { browserErrors, findAccessibilityViolations, launchBrowser, openPage } from '../support/browser.ts'
 import { startMockSmtpServer } from '../support/mocks/smtp-server.ts'
+import { refusal } from '../support/mocks/stripe-api/errors.ts'
 import { buy, checkOut, getRefundedCents } from '../support/store/buyer.ts'
 import { openStore, startStripe, storeOptions } from '../support/store/store-setup.ts'
 import { TestShop } from '../support/test-shop.ts'
@@ -279,6 +280,72 @@ t.test("erasing says so if the customer's other orders can't be loaded", async (
   await openOrder(discounted, 'erase')
   await dialog.getByText('Couldn’t check whether this customer has other orders').waitFor()
   await page.unroute(isSearch)
+})
+
+/** Recording the confirmation changes the order, and a dialog that was opened before would ask again. */
+async function buyConfirmed() {
+  const order = await buyProduct('Noor Haddad')
+  await store.waitForOrder(order.number, 'to be confirmed', ({ payment }) => payment?.emailStatus !== undefined)
+  return order
+}
+
+t.test("a refund sends what its button says after refunds in Stripe's Dashboard", async t => {
+  const order = await buyConfirmed()
+  stripe.refund(order.page, { amount: 500 })
+  await openOrder(order, 'refund')
+  await dialog.getByText('Already refunded: €5.00').waitFor()
+
+  await dialog.getByLabel('Refund amount').fill('10')
+  stripe.refund(order.page, { amount: 200 })
+  await dialog.getByRole('button', { name: 'Refund €10.00' }).click()
+  await dialog.getByText('Already refunded: €7.00').waitFor()
+  t.equal(getRefundedCents(stripe, order.page), 700)
+
+  await dialog.getByLabel('Refund amount').fill('10')
+  await confirm('Refund €10.00')
+  t.equal(getRefundedCents(stripe, order.page), 1700)
+  await page.getByRole('button', { name: /^Show \d+ new order/ }).click()
+  const badge = rows.filter({ hasText: `#${order.number}` }).getByText('Partly refunded')
+  await badge.waitFor()
+
+  stripe.refund(order.page, { amount: 100 })
+  await openOrder(order, 'cancel')
+  await dialog.getByText('Already refunded: €18.00').waitFor()
+  stripe.refund(order.page, { amount: 300 })
+  await dialog.getByRole('button', { name: 'Cancel and refund €11.00' }).click()
+  await confirm('Cancel and refund €8.00')
+  t.equal(getRefundedCents(stripe, order.page), 2900)
+  await badge.waitFor({ state: 'detached' })
+})
+
+t.test('while Stripe is down, only a refund by another method is recorded', async t => {
+  const order = await buyConfirmed()
+  stripe.rule = () => refusal(500, 'Something went wrong.')
+  t.teardown(() => {
+    stripe.rule = null
+  })
+
+  await openOrder(order, 'refund')
+  await dialog.getByText('Couldn’t check Stripe').waitFor()
+  await dialog.getByRole('button', { name: 'Refund €29.00' }).click()
+  await dialog.getByText('Couldn’t check Stripe').waitFor()
+
+  await dialog.getByLabel('Refund amount').fill('3')
+  await dialog.getByLabel('Pay back with').selectOption('Cash')
+  await confirm('Record €3.00 refund')
+  t.hasStrict(await store.getOrder(order.number), { state: 'placed', refunded: 3 })
+  t.equal(getRefundedCents(stripe, order.page), 0)
+})
+
+t.test('an order and its shipping dialog warn of a product that is missing from another order', async () => {
+  const [reported, waiting] = [await buyConfirmed(), await buyConfirmed()]
+  await store.requestOrThrow('PATCH', `/orders/${reported.number}`, { data: { missing: 'LP' } })
+
+  await openOrder(waiting)
+  await panel.getByText('Reported missing: Night Trains LP').waitFor()
+  await panel.getByRole('button', { name: 'Mark as shipped' }).click()
+  await dialog.getByText('Reported missing: Night Trains LP').waitFor()
+  await confirm('Cancel')
 })
 
 t.test("trouble with the seller's mail account isn't blamed on an address", async t => {

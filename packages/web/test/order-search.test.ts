@@ -50,5 +50,5 @@ t.test('a date in a product’s title finds its orders whatever their date', asy
   t.strictSame(find('Launch, May 1'), [1])
   t.strictSame(find('may 15'), [2])
   t.strictSame(find('friday jazz'), [3])
-  t.strictSame(find('launch 2020-01-01'), [1, 2, 4])
+  t.strictSame(find('launch 2020-01-02'), [1, 2, 4], 'the day of the orders in the shop’s time zone')
 })
