@@ -254,6 +254,24 @@ t.test('canceling can pay the rest back without Stripe', async t => {
   t.equal(getRefundedCents(stripe, failed.page), 400, 'Stripe sends nothing that staff pay')
 })
 
+t.test('a message is previewed, sent once, and shown in the timeline', async t => {
+  const text = 'The <b>record</b> is a week late.'
+  await openOrder(await buyProduct('Sam Sample'))
+  await panel.getByRole('button', { name: 'Email customer' }).click()
+  await dialog.getByRole('textbox').fill(text)
+  await dialog.locator('.email-preview').getByText(text).waitFor()
+  await assertAccessible(t, 'message dialog')
+  await confirm('Send 1 email')
+
+  await panel.getByRole('listitem').filter({ hasText: 'Emailed Message' }).getByText(text).waitFor()
+  t.equal(smtp.listEmailsTo('sample@example.org').filter(email => email.text.includes(text)).length, 1)
+
+  await panel.getByRole('button', { name: 'Email customer' }).click()
+  await dialog.getByRole('textbox').fill(text)
+  await dialog.getByText('Already has this message').waitFor()
+  await confirm('Close')
+})
+
 t.test('a new order waits for a click, and has its buyer', async t => {
   const count = await rows.count()
   await buyProduct('Noor Haddad')

@@ -14,6 +14,8 @@ import { createSampleOrder } from '../src/store/email/templates/sample-order.ts'
 import { defaultSettings } from '../src/store/storage/stored-settings.ts'
 import { FakeRecords } from './fixtures/fake-records.ts'
 
+const message: OutboxEmail = { ...createQueuedEmail('message', 0), messageAt: 0 }
+
 /** Queues a confirmation for each of `count` orders. The buyer of order 1 is `1@example.org`. */
 async function setUp(t: Test, count: number, isClockTrusted = true) {
   const server = await startMockSmtpServer()
@@ -37,7 +39,12 @@ async function setUp(t: Test, count: number, isClockTrusted = true) {
     outbox,
     mailer,
     composer: { composeForBuyer: async () => ({ subject: 'Confirmed', text: 'Thanks', html: '', images: [] }) },
-    buyers: { get: async (number: number) => ({ buyer: { email: `${number}@example.org` } }) },
+    buyers: {
+      get: async (number: number) => ({
+        buyer: { email: `${number}@example.org` },
+        messages: [{ at: 0, text: 'Hello' }],
+      }),
+    },
     orders: { findWithPayment: async () => order },
     settler: { update: async () => null },
     needsShipping: (sku: string) => sku !== 'SEAT',
@@ -62,6 +69,39 @@ async function setUp(t: Test, count: number, isClockTrusted = true) {
 
   return { server, order, records, outbox, mailer, sender, runRounds, listAlerts }
 }
+
+t.test('a confirmation overtakes 500 waiting messages and refund emails, also on its second attempt', async t => {
+  const { server, outbox, runRounds } = await setUp(t, 501)
+  const refunded = createQueuedEmail('refunded', 0)
+  await outbox.update(
+    Array.from({ length: 500 }, (_, index) => ({ number: index + 1, edit: () => [index % 2 ? refunded : message] })),
+  )
+
+  server.rejectRecipient = address => (address === '501@example.org' ? '451 4.7.1 Try again later' : null)
+  await runRounds(1)
+  t.ok(server.recipients.includes('501@example.org'))
+
+  server.rejectRecipient = () => null
+  await runRounds(1)
+  t.equal(server.listEmailsTo('501@example.org').length, 1)
+})
+
+t.test("a message yields to its own order's confirmation, and outlasts the order's cancellation", async t => {
+  const { order, outbox, runRounds } = await setUp(t, 1)
+  await outbox.update([{ number: 1, edit: emails => [message, ...emails] }])
+  t.equal(await runRounds(1), 'queued sent')
+
+  Object.assign(order, { state: 'cancelled' })
+  t.equal(await runRounds(1), 'sent sent')
+})
+
+t.test("a message whose text was lost isn't sent empty", async t => {
+  const { server, outbox, runRounds } = await setUp(t, 1)
+  await outbox.update([{ number: 1, edit: () => [{ ...message, messageAt: 7 }] }])
+
+  t.equal(await runRounds(1), '')
+  t.strictSame(server.emails, [])
+})
 
 t.test('a repeated confirmation goes out once, with a Message-ID of its own', async t => {
   const { server, order, outbox, runRounds } = await setUp(t, 1)
