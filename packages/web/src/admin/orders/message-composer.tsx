@@ -33,7 +33,7 @@ export interface MessageDraft extends MessageResult {
   /** The text as it was typed. */
   readonly input: string
   readonly setInput: (input: string) => void
-  /** The text as it will be sent. */
+  /** The text as it will be sent. It's empty if email isn't set up, since the field is then hidden. */
   readonly text: string
   readonly recipientCount: number
   /** Whether there is a text, and email isn't known to be off. Sending checks the recipients again. */
@@ -48,7 +48,8 @@ export function useMessageDraft(orderNumbers: readonly number[]): MessageDraft {
   const [error, setError] = useState<ApiRequestError | null>(null)
 
   // Text that is pasted from a word processor can have control characters, which the server rejects.
-  const text = input.replace(/(?![\n\t])[\p{Cc}\p{Cs}]/gu, ' ').trim()
+  const cleanInput = input.replace(/(?![\n\t])[\p{Cc}\p{Cs}]/gu, ' ').trim()
+  const text = result.preview?.hasMailAccount === false ? '' : cleanInput
 
   useEffect(() => {
     const controller = new AbortController()
@@ -66,7 +67,7 @@ export function useMessageDraft(orderNumbers: readonly number[]): MessageDraft {
   const { preview } = result
   const skipped = result.skipped.filter(({ number }) => orderNumbers.includes(number))
   const recipientCount = orderNumbers.length - skipped.length
-  const canSend = text !== '' && preview?.hasMailAccount !== false
+  const canSend = text !== ''
 
   return { input, setInput, text, preview, skipped, recipientCount, canSend, error }
 }
