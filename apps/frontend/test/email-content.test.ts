@@ -78,7 +78,12 @@ t.test("dates are in the shop's time zone and the buyer's language, and a test o
   for (const kind of emailKinds) {
     const testOrder = { ...order, payment: { ...order.payment, isTest: true } }
     const email = render({ kind, order: testOrder, record: createSampleBuyer('de') })
-    assertShape(t, email, { subject: /^\[Test\] (Ihre?|Eine Nachricht) /, text: /Testbestellung/, html: /Testbestellung/ }, kind)
+    assertShape(
+      t,
+      email,
+      { subject: /^\[Test\] (Ihre?|Eine Nachricht) /, text: /Testbestellung/, html: /Testbestellung/ },
+      kind,
+    )
   }
 })
 
