@@ -1,5 +1,6 @@
 import type { ComponentType } from 'preact'
 import { t } from '../shared/i18n.ts'
+import { BuyersView } from './buyers/buyers-view.tsx'
 import { MoreView } from './frame/more-view.tsx'
 import { HomeView } from './home/home-view.tsx'
 import { WelcomeView } from './home/welcome-view.tsx'
@@ -21,6 +22,7 @@ export const views: Record<AdminView, ViewConfig> = {
   welcome: { component: WelcomeView, label: t('Welcome') },
   home: { component: HomeView, label: t('Home') },
   orders: { component: OrdersView, label: t('Orders') },
+  buyers: { component: BuyersView, label: t('Buyers of a product') },
   ship: { component: ShipView, label: t('Ship') },
   products: { component: ProductsView, label: t('Products') },
   import: { component: ImportView, label: t('Import products') },

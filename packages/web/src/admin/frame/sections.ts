@@ -20,6 +20,7 @@ const requiredPermissions: Record<AdminView, 'owner' | 'orders' | 'stock' | 'sig
   orders: 'orders',
   ship: 'orders',
   products: 'stock',
+  buyers: 'orders',
   import: 'stock',
   register: null,
   sales: 'orders',
@@ -74,6 +75,7 @@ export const visibleSections = computed<readonly Section[]>(() => {
 export const currentSectionId = computed(() => {
   const { view, itemId } = route.value
   if (view === 'settings' && itemId === 'system' && isSampleShop.value) return 'system'
+  if (view === 'buyers') return 'orders'
   return view === 'import' ? 'products' : view
 })
 

@@ -4,7 +4,7 @@ import { t } from '../../shared/i18n.ts'
 import { useAction } from '../../shared/ui/hooks.ts'
 import { formatCurrency } from '../state/format.ts'
 import { buildHref, replaceRoute, route } from '../state/router.ts'
-import { Button } from '../ui/button.tsx'
+import { Button, ButtonLink } from '../ui/button.tsx'
 import { ErrorAlert } from '../ui/form.tsx'
 import { Badge, EmptyState, PageHeader } from '../ui/layout.tsx'
 import { handleRowClick, SplitView } from '../ui/split-view.tsx'
@@ -53,6 +53,7 @@ export function OrdersView() {
             label={t('Show {count} new orders', { count: newCount })}
           />
         )}
+        <ButtonLink href={buildHref('buyers')} label={t('Buyers of a product')} />
         <Button
           disabled={exporting.isBusy}
           onClick={() => exporting.run(() => exportOrders(orderQuery.peek()))}

@@ -1,14 +1,9 @@
 /** Changes several products. Each succeeds or fails on its own, and repeating a change does no harm. */
 import type { ListingChange, Product } from '@bazaar/contract'
 import { maxListingsPerRequest } from '@bazaar/contract/store/listing-rules'
-import {
-  ApiRequestError,
-  catchApiError,
-  isRetryableApiError,
-  requestConcurrently,
-  requestWithRetry,
-} from '../../shared/api.ts'
+import { ApiRequestError, catchApiError, requestConcurrently, requestWithRetry } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
+import { BulkRun } from '../state/bulk-run.ts'
 import { archiveSku, fetchListingBySku, listingsBySku, loadListings } from '../state/listing-state.ts'
 import { getRowId } from './bulk-selection.ts'
 import type { ProductGroup } from './store-order.ts'
@@ -19,29 +14,12 @@ export type Failures = ReadonlyMap<ProductGroup, ApiRequestError>
 const createRegroupedError = (): ApiRequestError =>
   new ApiRequestError('CHANGED', t('Someone else changed this. Review it and try again.'))
 
-/** Whether the remaining requests would fail too, each perhaps only after a long wait. */
-const affectsAll = (error: ApiRequestError): boolean => isRetryableApiError(error) || [401, 403].includes(error.status)
-
-/** Runs a request for each batch, and records the failures. After one that affects all, it sends no more. */
-class BulkRun {
-  readonly failures = new Map<ProductGroup, ApiRequestError>()
-  #fatalError: ApiRequestError | null = null
-
-  async attempt(groups: readonly ProductGroup[], request: () => Promise<void>): Promise<void> {
-    const error = this.#fatalError ?? (await catchApiError(request))
-    if (error === null) return
-
-    if (affectsAll(error)) this.#fatalError = error
-    for (const group of groups) this.failures.set(group, error)
-  }
-}
-
 /** Sends only the changed members, and no version, so other people's edits neither get lost nor get in the way. */
 export async function changeProducts(
   groups: readonly ProductGroup[],
   getChange: (group: ProductGroup) => BulkChange,
 ): Promise<Failures> {
-  const run = new BulkRun()
+  const run = new BulkRun<ProductGroup>()
 
   const targets: { group: ProductGroup; id: string }[] = []
   await requestConcurrently(groups, group =>
@@ -89,7 +67,7 @@ function toListingError({ reason, message, code }: { reason: string; message: st
 export async function archiveProducts(
   groups: readonly ProductGroup[],
 ): Promise<{ archived: Product[]; failures: Failures }> {
-  const run = new BulkRun()
+  const run = new BulkRun<ProductGroup>()
   const archived: Product[] = []
 
   // The page's listings may be a minute old, and a product's variants may have changed since.

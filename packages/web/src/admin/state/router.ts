@@ -2,7 +2,18 @@ import { decodeOrKeep } from '@bazaar/contract/util/text'
 import { computed, signal } from '@preact/signals'
 import { consumeUrlCredentials } from './shop-state.ts'
 
-const adminViews = ['home', 'orders', 'ship', 'products', 'import', 'register', 'sales', 'settings', 'more'] as const
+const adminViews = [
+  'home',
+  'orders',
+  'buyers',
+  'ship',
+  'products',
+  'import',
+  'register',
+  'sales',
+  'settings',
+  'more',
+] as const
 
 /** No URL names the welcome screen, so it appears only as the default view. */
 export type AdminView = (typeof adminViews)[number] | 'welcome'

@@ -1,0 +1,100 @@
+import { useState } from 'preact/hooks'
+import { t } from '../../shared/i18n.ts'
+import { useAsyncData } from '../../shared/ui/hooks.ts'
+import { MessageDialog } from '../orders/message-composer.tsx'
+import { ActionError } from '../orders/order-dialog.tsx'
+import type { ProductGroup } from '../products/store-order.ts'
+import { Button } from '../ui/button.tsx'
+import { Checkbox } from '../ui/form.tsx'
+import { EmptyState, PageHeader } from '../ui/layout.tsx'
+import { toggleInSet } from '../ui/selection.ts'
+import { OrderRows } from './order-rows.tsx'
+import { fetchProductOrders, listOrderNumbers, type ProductOrder, selectByStatus } from './product-orders.ts'
+import { ProductRefundDialog } from './product-refund-dialog.tsx'
+
+/** What a dialog acts on stays as it was when the dialog opened. */
+type OpenDialog = { name: 'email' | 'refund'; skus: readonly string[]; rows: readonly ProductOrder[] }
+
+export function ProductBuyers({ product }: { product: ProductGroup }) {
+  const [skippedSkus, setSkippedSkus] = useState<ReadonlySet<string>>(new Set())
+  const [choices, setChoices] = useState<ReadonlyMap<number, boolean>>(new Map())
+  const [dialog, setDialog] = useState<OpenDialog | null>(null)
+
+  const variants = product.listing?.variants ?? [{ name: product.key, values: [] }]
+  const skus = variants.map(({ name }) => name).filter(name => !skippedSkus.has(name))
+  const { rows, error, reload } = useProductOrders(skus)
+
+  const isSelected = ({ order, plan }: ProductOrder) => choices.get(order.number) ?? plan.status !== 'done'
+  const selected = rows?.filter(isSelected) ?? []
+  const openDialog = (name: OpenDialog['name']) => () => setDialog({ name, skus, rows: selected })
+
+  const renderCheckbox = (group: readonly ProductOrder[], label: string) => {
+    const isChecked = group.every(isSelected)
+    const toggle = () => setChoices(new Map([...choices, ...group.map(row => [row.order.number, !isChecked] as const)]))
+    return <input type="checkbox" aria-label={label} checked={isChecked} onChange={toggle} />
+  }
+  const renderRows = (status: ProductOrder['plan']['status'], title: string) => (
+    <OrderRows title={title} rows={selectByStatus(rows ?? [], status)} renderCheckbox={renderCheckbox} />
+  )
+
+  return (
+    <>
+      <PageHeader
+        title={t('Buyers of {product}', { product: product.title })}
+        subtitle={t('{count} orders selected', { count: selected.length })}
+      >
+        <Button disabled={selected.length === 0} onClick={openDialog('email')} label={t('Email')} />
+        <Button disabled={selected.length === 0} onClick={openDialog('refund')} label={t('Refund')} />
+      </PageHeader>
+      <div class="stack">
+        {variants.length > 1 && (
+          <fieldset class="row wrap" aria-label={t('Variants')}>
+            {variants.map(({ name, values }) => (
+              <Checkbox
+                key={name}
+                label={values.join(' / ') || name}
+                checked={!skippedSkus.has(name)}
+                onChange={() => setSkippedSkus(toggleInSet(skippedSkus, [name], !skippedSkus.has(name)))}
+              />
+            ))}
+          </fieldset>
+        )}
+        <ActionError error={error} />
+        {error !== null && <Button onClick={reload} label={t('Try again')} />}
+        {rows === null && error === null && <EmptyState text={t('Loading orders…')} />}
+        {rows?.length === 0 && <EmptyState text={t('Nobody has ordered this.')} />}
+        {renderRows('ready', t('Paid online'))}
+        {renderRows('review', t('Needs a look'))}
+        {renderRows('unpaid', t('Not paid yet'))}
+        {renderRows('done', t('Already refunded'))}
+      </div>
+      {dialog?.name === 'email' && (
+        <MessageDialog
+          title={t('Email the buyers of {product}', { product: product.title })}
+          orderNumbers={listOrderNumbers(dialog.rows)}
+          onClose={() => setDialog(null)}
+        />
+      )}
+      {dialog?.name === 'refund' && (
+        <ProductRefundDialog
+          product={product}
+          skus={dialog.skus}
+          rows={dialog.rows}
+          onClose={() => {
+            setDialog(null)
+            reload()
+          }}
+        />
+      )}
+    </>
+  )
+}
+
+/** `rows` is null while it loads, so that nobody acts on the orders of other variants, or on those from before a run. */
+function useProductOrders(skus: readonly string[]) {
+  const [loadCount, setLoadCount] = useState(0)
+  const key = JSON.stringify([loadCount, skus])
+  const { data, error } = useAsyncData(async () => ({ key, rows: await fetchProductOrders(skus) }), [key])
+
+  return { rows: data?.key === key ? data.rows : null, error, reload: () => setLoadCount(loadCount + 1) }
+}

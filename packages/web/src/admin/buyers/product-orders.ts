@@ -1,0 +1,55 @@
+import type { OrderListPage, OrderWithBuyer } from '@bazaar/contract'
+import { maxOrdersPerPage } from '@bazaar/contract/api/limits'
+import { sumAmounts } from '@bazaar/contract/api/money'
+import { isVoidPracticeSale } from '@bazaar/contract/api/order-status'
+import { ApiRequestError, apiGet, requestConcurrently } from '../../shared/api.ts'
+import { t } from '../../shared/i18n.ts'
+import { hasBeenCharged } from '../orders/refund-plan.ts'
+import { type ProductRefundPlan, planProductRefund } from './product-refund-plan.ts'
+
+/** The most orders that the screen lists. Refunding them takes about 40 minutes. */
+const maxProductOrders = 10_000
+
+export interface ProductOrder {
+  readonly order: OrderWithBuyer
+  readonly plan: ProductRefundPlan
+}
+
+/** The orders with any of these SKUs that are paid, or still may be, oldest first. */
+export async function fetchProductOrders(skus: readonly string[]): Promise<ProductOrder[]> {
+  const orders = new Map<number, OrderWithBuyer>()
+
+  await requestConcurrently(skus, async sku => {
+    const filter = `product=${encodeURIComponent(sku)}&limit=${maxOrdersPerPage}`
+
+    for (let after: number | null = 0; after !== null; ) {
+      const page: OrderListPage = await apiGet(`/orders?${filter}&after=${after}`)
+      for (const order of page.data) if (isPurchaseOf(order, sku)) orders.set(order.number, order)
+      after = page.next
+
+      if (orders.size > maxProductOrders) {
+        const values = { count: maxProductOrders }
+        throw new ApiRequestError('INVALID', t('This screen can’t list more than {count} orders.', values))
+      }
+    }
+  })
+
+  const sorted = [...orders.values()].sort((a, b) => a.number - b.number)
+  return sorted.map(order => ({ order, plan: planProductRefund(order, skus) }))
+}
+
+function isPurchaseOf(order: OrderWithBuyer, sku: string): boolean {
+  const { type, state, payment, lines } = order
+  if (type === 'sell' || payment?.isVoid || isVoidPracticeSale(order)) return false
+  if (!lines.some(({ name, quantity }) => name === sku && quantity > 0)) return false
+
+  return state === 'held' || payment?.status === 'processing' || hasBeenCharged(order)
+}
+
+export const selectByStatus = (rows: readonly ProductOrder[], status: ProductRefundPlan['status']): ProductOrder[] =>
+  rows.filter(({ plan }) => plan.status === status)
+
+export const listOrderNumbers = (rows: readonly ProductOrder[]): number[] => rows.map(({ order }) => order.number)
+
+export const sumPlannedRefunds = (rows: readonly ProductOrder[]): number =>
+  sumAmounts(rows.map(({ plan }) => (plan.status === 'ready' ? plan.amount : 0)))

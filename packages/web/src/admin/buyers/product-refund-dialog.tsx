@@ -1,0 +1,126 @@
+import { useEffect, useState } from 'preact/hooks'
+import { t } from '../../shared/i18n.ts'
+import { useAction } from '../../shared/ui/hooks.ts'
+import { MessageComposer, useMessageDraft } from '../orders/message-composer.tsx'
+import { sendMessage } from '../orders/messages.ts'
+import { ActionError } from '../orders/order-dialog.tsx'
+import { changeProducts } from '../products/bulk-changes.ts'
+import type { ProductGroup } from '../products/store-order.ts'
+import { refreshAlerts } from '../state/alerts.ts'
+import { formatCurrency } from '../state/format.ts'
+import { products, userCan } from '../state/shop-state.ts'
+import { Button } from '../ui/button.tsx'
+import { Dialog, DialogActions } from '../ui/dialog.tsx'
+import { Checkbox } from '../ui/form.tsx'
+import { SumRow } from '../ui/layout.tsx'
+import { OrderRows } from './order-rows.tsx'
+import { listOrderNumbers, type ProductOrder, selectByStatus, sumPlannedRefunds } from './product-orders.ts'
+import { type ProductRefundOutcome, RefundResult } from './refund-result.tsx'
+import { refundProduct } from './refund-run.ts'
+
+interface ProductRefundDialogProps {
+  product: ProductGroup
+  /** The chosen variants. */
+  skus: readonly string[]
+  rows: readonly ProductOrder[]
+  onClose: () => void
+}
+
+/** Shows the preview, then the progress, and then the result. */
+export function ProductRefundDialog({ product, skus, rows, onClose }: ProductRefundDialogProps) {
+  const ready = selectByStatus(rows, 'ready')
+  const recipients = listOrderNumbers(rows.filter(({ plan }) => plan.status !== 'unpaid'))
+  const message = useMessageDraft(recipients)
+  const [wantsDraft, setWantsDraft] = useState(true)
+  const offersDraft = canMakeDraft(product, skus)
+
+  const { run, isBusy, error } = useAction()
+  const [doneCount, setDoneCount] = useState(0)
+  const [outcome, setOutcome] = useState<ProductRefundOutcome | null>(null)
+  const [stopper, setStopper] = useState<AbortController | null>(null)
+  const stop = () => stopper?.abort()
+  useEffect(() => stop, [stopper])
+
+  const start = async () => {
+    const controller = new AbortController()
+    setStopper(controller)
+    if (offersDraft && wantsDraft) await makeDraft(product)
+
+    // A repeated run leaves out the orders that are already refunded, so all messages are queued before any refund.
+    const sendsMessage = message.text !== '' && !controller.signal.aborted
+    const messages = sendsMessage ? await sendMessage(message.text, recipients) : null
+
+    const result = await refundProduct(ready, { skus, signal: controller.signal, onProgress: setDoneCount })
+    setOutcome({ ...result, messageCount: messages?.sentCount ?? null })
+    void refreshAlerts()
+  }
+
+  const title = t('Refund {product}', { product: product.title })
+  if (outcome !== null) {
+    return (
+      <Dialog key="result" isWide title={title} onClose={onClose}>
+        <RefundResult outcome={outcome} skus={skus} />
+        <DialogActions onCancel={onClose} />
+      </Dialog>
+    )
+  }
+
+  if (isBusy) {
+    return (
+      <Dialog key="progress" title={title} onClose={stop}>
+        <progress aria-label={title} value={doneCount} max={ready.length} />
+        <p>{t('{done} of {total} done. Keep this tab open.', { done: doneCount, total: ready.length })}</p>
+        <div class="row end">
+          <Button onClick={stop} label={t('Stop')} />
+        </div>
+      </Dialog>
+    )
+  }
+
+  const amount = formatCurrency(sumPlannedRefunds(ready))
+  const isDisabled = ready.length === 0 || (message.text !== '' && !message.canSend)
+
+  return (
+    <Dialog key="preview" isWide title={title} onClose={onClose}>
+      <OrderRows title={t('Will be refunded')} rows={ready} />
+      <div class="sums">
+        <SumRow class="total" label={t('Total')} amount={amount} />
+      </div>
+      <p class="quiet">
+        {t('The money goes to the original payment methods, and you can’t undo this. Nothing is restocked.')}
+      </p>
+      <OrderRows title={t('Needs a look, and won’t be refunded')} rows={selectByStatus(rows, 'review')} />
+      <OrderRows title={t('Not paid yet')} rows={selectByStatus(rows, 'unpaid')} />
+      {offersDraft && (
+        <Checkbox
+          checked={wantsDraft}
+          onChange={() => setWantsDraft(!wantsDraft)}
+          label={t('Make the product a draft first, so that nobody else buys it online')}
+        />
+      )}
+      <MessageComposer draft={message} label={t('Message to the buyers (optional)')} extraEmailCount={ready.length} />
+      <div class="stack dialog-footer">
+        <ActionError error={error} />
+        <DialogActions onCancel={onClose}>
+          <Button
+            variant="primary"
+            disabled={isDisabled}
+            onClick={() => run(start)}
+            label={t('Refund {amount}', { amount })}
+          />
+        </DialogActions>
+      </div>
+    </Dialog>
+  )
+}
+
+function canMakeDraft({ listing }: ProductGroup, skus: readonly string[]): boolean {
+  const hasAllVariants = listing?.variants.every(({ name }) => skus.includes(name)) ?? true
+  const isOnSale = !listing?.isDraft && skus.some(name => products.value.has(name))
+  return hasAllVariants && isOnSale && userCan('stock')
+}
+
+async function makeDraft(product: ProductGroup): Promise<void> {
+  const [failure] = (await changeProducts([product], () => ({ isDraft: true }))).values()
+  if (failure !== undefined) throw failure
+}

@@ -1,0 +1,113 @@
+/** Decides what refunding a product means for one of its orders. It needs only the order, so a run can be repeated. */
+import type { OrderDetails, OrderLine } from '@bazaar/contract'
+import { calculateReturnedValue, sumAmounts, sumIssuedRefunds, sumRefundsByPurpose } from '@bazaar/contract/api/money'
+import { getHoldReason, hasOpenWithdrawal } from '@bazaar/contract/api/order-status'
+import { isOnlineOrder, isPaidThroughStripe, isRegisterOrder } from '../orders/order-helpers.ts'
+import { isRefundUnderway } from '../orders/order-status.ts'
+import {
+  getFailedRefundAmount,
+  getOutstandingRefund,
+  getRefundableAmount,
+  isStillInShop,
+  type Quantities,
+  selectAllItems,
+  withReturns,
+} from '../orders/refund-plan.ts'
+import { isTestMode } from '../state/store-info.ts'
+
+/** Why staff have to decide on an order themselves. */
+export type ReviewReason =
+  | 'disputed'
+  | 'refundUnconfirmed'
+  | 'refundFailed'
+  | 'register'
+  | 'paidOutside'
+  | 'otherMode'
+  | 'withdrawn'
+  | 'mismatch'
+  | 'goodwill'
+  | 'settled'
+  | 'otherAmount'
+  | 'freeItems'
+
+export interface PlannedRefund {
+  readonly status: 'ready'
+  /** The units whose return has yet to be recorded. */
+  readonly quantities: Quantities
+  readonly amount: number
+  /** The part of `amount` that is for shipping or a pickup fee. */
+  readonly shipping: number
+}
+
+export type ProductRefundPlan =
+  | PlannedRefund
+  | { readonly status: 'done'; readonly reason: 'refunded' | 'pending' | 'removed' }
+  | { readonly status: 'unpaid'; readonly reason: 'inCheckout' | 'debit' | 'reserved' }
+  | { readonly status: 'review'; readonly reason: ReviewReason }
+
+export function planProductRefund(order: OrderDetails, skus: readonly string[]): ProductRefundPlan {
+  if (order.payment?.status === 'processing') return { status: 'unpaid', reason: 'debit' }
+  if (order.state === 'held') return { status: 'unpaid', reason: isOnlineOrder(order) ? 'inCheckout' : 'reserved' }
+
+  const paymentProblem = findPaymentProblem(order)
+  if (paymentProblem !== null) return { status: 'review', reason: paymentProblem }
+
+  const quantities = new Map([...selectAllItems(order)].filter(([name]) => skus.includes(name)))
+  const returned = withReturns(order, quantities)
+  const hasOtherItems = selectAllItems(returned).size > 0
+  const due = getOutstandingRefund(returned)
+  const refundable = getRefundableAmount(order)
+  const amount = !hasOtherItems && isStillInShop(order) ? refundable : due
+
+  const hasRefunds = sumIssuedRefunds(order) > 0
+  if ((hasRefunds && refundable === 0) || (quantities.size === 0 && amount === 0 && !order.waived)) {
+    if (order.payment?.pendingRefunds) return { status: 'done', reason: 'pending' }
+    return { status: 'done', reason: hasRefunds ? 'refunded' : 'removed' }
+  }
+
+  const reason = findSpecialCase(order)
+  if (reason !== null) return { status: 'review', reason }
+  if (!listUnrefundedValues(order, skus).has(due)) return { status: 'review', reason: 'otherAmount' }
+
+  // If the other items were free, this is a full refund. The shop would then cancel the order, and restock them.
+  const cancelsOtherItems = hasOtherItems && amount > 0 && amount === refundable && order.packed !== true
+  if (cancelsOtherItems) return { status: 'review', reason: 'freeItems' }
+
+  return { status: 'ready', quantities, amount, shipping: sumAmounts([amount, -due]) }
+}
+
+/** With one of these, it's uncertain whether the customer has their money, whatever the totals say. */
+function findPaymentProblem(order: OrderDetails): ReviewReason | null {
+  if (order.payment?.dispute || order.payment?.chargedBack) return 'disputed'
+  if (isRefundUnderway(order)) return 'refundUnconfirmed'
+  return getFailedRefundAmount(order) > 0 ? 'refundFailed' : null
+}
+
+function findSpecialCase(order: OrderDetails): ReviewReason | null {
+  if (!isPaidThroughStripe(order)) return isRegisterOrder(order) ? 'register' : 'paidOutside'
+  if (order.payment?.isTest !== isTestMode.value) return 'otherMode'
+  if (hasOpenWithdrawal(order) || getHoldReason(order) === 'withdrawn') return 'withdrawn'
+  if (order.payment.mismatch !== undefined) return 'mismatch'
+  if (sumRefundsByPurpose(order, sumIssuedRefunds(order)).goodwill > 0) return 'goodwill'
+  return order.waived ? 'settled' : null
+}
+
+/** What the product's unrefunded units may cost. An order doesn't record which of its returned units were refunded. */
+function listUnrefundedValues(order: OrderDetails, skus: readonly string[]): ReadonlySet<number> {
+  let values = new Set([0])
+
+  for (const line of order.lines.filter(({ name }) => skus.includes(name))) {
+    const lineValue = getUnitsValue(order, line, line.quantity)
+    const remainders = Array.from({ length: line.returned + 1 }, (_, refundedUnits) =>
+      sumAmounts([lineValue, -getUnitsValue(order, line, refundedUnits)]),
+    )
+    values = new Set([...values].flatMap(value => remainders.map(remainder => sumAmounts([value, remainder]))))
+  }
+
+  return values
+}
+
+function getUnitsValue({ lines, payment }: OrderDetails, { name }: OrderLine, units: number): number {
+  const returnedLines = lines.map(line => ({ ...line, returned: line.name === name ? units : 0 }))
+  return calculateReturnedValue({ lines: returnedLines, payment })
+}

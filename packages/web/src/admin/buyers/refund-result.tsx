@@ -1,0 +1,60 @@
+import { t } from '../../shared/i18n.ts'
+import { useAsyncData } from '../../shared/ui/hooks.ts'
+import { ActionError } from '../orders/order-dialog.tsx'
+import { formatCurrency } from '../state/format.ts'
+import { getErrorMessages } from '../ui/error-messages.ts'
+import { Notice } from '../ui/layout.tsx'
+import { OrderRows } from './order-rows.tsx'
+import { fetchProductOrders, listOrderNumbers, selectByStatus, sumPlannedRefunds } from './product-orders.ts'
+import type { RefundRunResult } from './refund-run.ts'
+
+export interface ProductRefundOutcome extends RefundRunResult {
+  /** How many orders get the message, or null if there was none. */
+  readonly messageCount: number | null
+}
+
+/** Reads the orders again, so that it also lists those that were placed or changed during the run. */
+export function RefundResult({ outcome, skus }: { outcome: ProductRefundOutcome; skus: readonly string[] }) {
+  const { finished, errors, messageCount } = outcome
+  const { data: rows, error } = useAsyncData(() => fetchProductOrders(skus), [])
+
+  if (error !== null) {
+    return (
+      <>
+        <ActionError error={error} />
+        <p>{t('Some orders may be left. Run the refund again to finish them. Nobody is paid twice.')}</p>
+      </>
+    )
+  }
+  if (rows === null) return <p class="quiet">{t('Loading orders…')}</p>
+
+  const done = selectByStatus(rows, 'done')
+  const complete = new Set(listOrderNumbers(done.filter(({ order }) => !order.payment?.pendingRefunds)))
+  const pendingCount = done.length - complete.size
+  const refunded = finished.filter(({ order }) => complete.has(order.number))
+  const amount = formatCurrency(sumPlannedRefunds(refunded))
+  const remaining = selectByStatus(rows, 'ready')
+  const unpaid = selectByStatus(rows, 'unpaid')
+
+  return (
+    <>
+      <p role="status">
+        <b>{t('Refunded {amount} in {count} orders.', { amount, count: refunded.length })}</b>{' '}
+        {messageCount !== null && t('{count} orders get your message.', { count: messageCount })}
+      </p>
+      {[...new Set(errors.flatMap(getErrorMessages))].map(message => (
+        <Notice key={message} isAlert title={message} />
+      ))}
+      {pendingCount > 0 && (
+        <Notice title={t('{count} refunds are pending.', { count: pendingCount })}>
+          {t('Your Stripe balance may be too low. Check it in Stripe’s Dashboard.')}
+        </Notice>
+      )}
+      <OrderRows title={t('Not refunded yet')} rows={remaining} />
+      {remaining.length > 0 && <p>{t('Run the refund again to finish these orders. Nobody is paid twice.')}</p>}
+      <OrderRows title={t('Not paid yet')} rows={unpaid} />
+      {unpaid.length > 0 && <p>{t('These customers may still pay, so run the refund again later.')}</p>}
+      <OrderRows title={t('Needs a look')} rows={selectByStatus(rows, 'review')} />
+    </>
+  )
+}

@@ -1,0 +1,251 @@
+import type { Page } from 'playwright-core'
+import t, { type Test } from 'tap'
+import { browserErrors, findAccessibilityViolations, launchBrowser, openPage } from '../support/browser.ts'
+import { startMockSmtpServer } from '../support/mocks/smtp-server.ts'
+import { buy, checkOut, getBuyerOrder } from '../support/store/buyer.ts'
+import { openStore, startStripe, storeOptions } from '../support/store/store-setup.ts'
+import { TestShop } from '../support/test-shop.ts'
+import { waitFor } from '../support/wait.ts'
+
+// Cancels concerts in the admin, and checks the money at Stripe, the report, the stock, and the emails.
+
+const stripe = await startStripe(t)
+const smtp = await startMockSmtpServer()
+t.teardown(() => smtp.stop())
+
+const store = new TestShop(t, storeOptions(stripe))
+await store.up('--replicas', '1')
+await openStore(store, {
+  mail: smtp.account,
+  promotionCodes: true,
+  stripeTax: 'exclusive',
+  delivery: [
+    { title: 'Door', countries: [], price: 0 },
+    { title: 'Box office', countries: [], price: 2 },
+    { title: 'Post', countries: ['DE'], price: 5 },
+  ],
+})
+await store.addProduct({ name: 'LP', price: 20, quantity: 100 })
+
+const browser = await launchBrowser()
+const news = 'The singer is ill, so the concert is canceled.'
+let buyerCount = 0
+
+/** Its SKUs are `NAME-standing` at €30, and `NAME-seated` at €40. */
+async function addConcert(title: string): Promise<[standing: string, seated: string]> {
+  const [standing, seated] = [`${title}-standing`, `${title}-seated`]
+  await store.addProduct({ name: standing, price: 30, quantity: 100 })
+  await store.addProduct({ name: seated, price: 40, quantity: 100 })
+  await store.requestOrThrow('POST', '/listings', {
+    title,
+    options: [{ name: 'Ticket', values: ['Standing', 'Seated'] }],
+    variants: [
+      { name: standing, values: ['Standing'] },
+      { name: seated, values: ['Seated'] },
+    ],
+  })
+  return [standing, seated]
+}
+
+async function order(items: Record<string, number>, delivery = 'Door', payment: object = {}) {
+  const lines = Object.entries(items).map(([name, quantity]) => ({ name, quantity }))
+  const email = `buyer${++buyerCount}@example.org`
+  return {
+    email,
+    ...(await buy(store, stripe, { lines, delivery }, { email, name: `Buyer ${buyerCount}`, ...payment })),
+  }
+}
+
+/** Each refund that Stripe has for an order, in cents. */
+function listRefunds({ page }: { page: string }): number[] {
+  const intentId = stripe.get(page).payment_intent
+  return stripe.all('refund').flatMap(refund => (refund.payment_intent === intentId ? refund.amount : []))
+}
+
+/** How often each buyer got the news, once nothing is left to send. */
+async function countNews(orders: readonly { number: number; email: string }[]): Promise<number[]> {
+  for (const { number } of orders) {
+    await waitFor('the messages', async () => {
+      const emails = await store.requestOrThrow('GET', `/orders/${number}/emails`)
+      return emails.every(({ kind, status }) => kind !== 'message' || status === 'sent')
+    })
+  }
+  return orders.map(({ email }) => smtp.listEmailsTo(email).filter(({ text }) => text.includes(news)).length)
+}
+
+const openAdmin = (t: Test, token = store.adminToken) => openPage(t, browser, `${store.url}/shop#token=${token}`)
+const click = (page: Page, name: string | RegExp) => page.getByRole('button', { name, exact: true }).click()
+const confirm = (page: Page) => click(page, /^Refund €/)
+const readResult = (page: Page) =>
+  page
+    .getByRole('dialog')
+    .getByText(/^Refunded €/)
+    .textContent()
+
+async function readRows(page: Page, title: string): Promise<string[]> {
+  const section = page.locator('dialog section').filter({ has: page.getByRole('heading', { name: title }) })
+  return (await section.locator('li').allInnerTexts()).map(text => text.replaceAll(/\s+/g, ' '))
+}
+
+async function openBuyers(t: Test, sku: string, token?: string): Promise<Page> {
+  const page = await openAdmin(t, token)
+  await page.evaluate(`location.hash = 'buyers/${sku}'`)
+  await page.getByRole('checkbox', { name: 'Select order' }).first().waitFor()
+  return page
+}
+
+async function openPreview(t: Test, sku: string, token?: string): Promise<Page> {
+  const page = await openBuyers(t, sku, token)
+  await click(page, 'Refund')
+  await page.getByLabel('Message to the buyers').fill(news)
+  return page
+}
+
+t.test('six clicks refund a concert with 15 orders, and tell its buyers why', async t => {
+  // The tax is 10%, and the discount 20%.
+  const [standing, seated] = await addConcert('Concert')
+  const orders = []
+  for (let count = 0; count < 6; count++) orders.push(await order({ [standing]: 1 }, 'Door', { tax: 300 }))
+  orders.push(
+    await order({ [seated]: 2 }, 'Door', { tax: 800 }),
+    await order({ [standing]: 1, [seated]: 1 }, 'Door', { tax: 700 }),
+    await order({ [standing]: 1, LP: 1 }, 'Post', { tax: 550 }),
+    await order({ [standing]: 2, LP: 1 }, 'Post', { discount: 1600, tax: 690 }),
+    await order({ [standing]: 1 }, 'Box office', { tax: 320 }),
+    await order({ [standing]: 2 }, 'Door', { tax: 600 }),
+    await order({ [standing]: 1 }, 'Post', { tax: 350 }),
+    await order({ [standing]: 1 }, 'Door', { tax: 300 }),
+  )
+  const cashSale = { lines: [{ name: standing, quantity: 1 }], data: { payment: 'cash' } }
+  await store.requestOrThrow('POST', '/orders', cashSale, { 'idempotency-key': 'page-cash' })
+  await store.requestOrThrow('PATCH', '/orders/12', { lines: [{ name: standing, returned: 1 }] })
+  await store.refund(12, { total: 33 })
+  await store.requestOrThrow('PATCH', '/orders/13', { packed: true })
+  stripe.openDispute(orders[13].page)
+  await store.reconcile()
+
+  const page = await openAdmin(t)
+  await page.evaluate("window.clickCount = 0; addEventListener('click', () => clickCount++, true)")
+  await page.getByRole('navigation').getByRole('link', { name: 'Orders' }).click()
+  await page.getByRole('link', { name: 'Buyers of a product' }).click()
+  await page.getByRole('link', { name: 'Concert', exact: true }).click()
+  await page.getByText('15 orders selected').waitFor()
+  t.strictSame(await findAccessibilityViolations(page), [])
+
+  await click(page, 'Refund')
+  await page.getByLabel('Message to the buyers').click()
+  await page.keyboard.insertText(news)
+  t.strictSame((await readRows(page, 'Will be refunded')).slice(9, 11), [
+    '#10 Buyer 10 €52.80',
+    '#11 Buyer 11 Includes €2.20 for shipping or pickup €35.20',
+  ])
+  t.strictSame(await readRows(page, 'Needs a look'), [
+    '#14 Buyer 14 The customer disputed the payment.',
+    '#15 Walk-in customer Paid in the Register. Pay the customer back yourself.',
+  ])
+
+  await click(page, 'Refund €550.00')
+  t.equal(await readResult(page), 'Refunded €550.00 in 13 orders.')
+  t.equal(await page.evaluate('clickCount'), 6)
+  t.strictSame(await findAccessibilityViolations(page), [])
+
+  const singleTickets = Array(6).fill([3300])
+  const others = [[8800], [7700], [3300], [5280], [3520], [3300, 3300], [3300], []]
+  t.strictSame(orders.map(listRefunds), [...singleTickets, ...others])
+  t.hasStrict(await store.getSales(), { charged: 702.1, refunded: 583, tax: 8.1 })
+  t.strictSame(await countNews(orders), Array(14).fill(1))
+  t.strictSame(await Promise.all([standing, seated, 'LP'].map(name => store.getStock(name))), [85, 97, 98])
+  t.equal((await store.requestOrThrow('GET', '/listings/concert')).isDraft, true)
+  t.hasStrict(await store.getOrder(9), { state: 'placed', packed: false }, 'the record still ships')
+})
+
+t.test('a run whose tab closes after any step pays and emails each order once when it is repeated', async t => {
+  const steps = [/PUT \/listings$/, /POST \/page\/messages$/, /POST .*\/settle$/, /PATCH /, /POST .*\/refund$/]
+
+  for (const [index, step] of steps.entries()) {
+    const [sku] = await addConcert(`Night${index}`)
+    const orders = [await order({ [sku]: 2 }, 'Box office'), await order({ [sku]: 1, LP: 1 }, 'Post')]
+    const page = await openPreview(t, sku)
+
+    // The step's first request reaches the shop, but the page gets no response to any of them.
+    await page.evaluate(`{
+      const send = fetch
+      window.fetch = (url, options = {}) => {
+        const isStep = ${step}.test(options.method + ' ' + url.slice(1)) && !options.body?.includes('preview')
+        if (!isStep) return send(url, options)
+        window.request ??= send(url, options).then(() => (window.isApplied = true))
+        return new Promise(() => {})
+      }
+      undefined
+    }`)
+    await confirm(page)
+    await waitFor('the step', () => page.evaluate('window.isApplied'))
+    await page.close()
+
+    const repeated = await openPreview(t, sku)
+    await confirm(repeated)
+    await readResult(repeated)
+    await repeated.close()
+    t.strictSame(orders.map(listRefunds), [[6200], [3000]], String(step))
+    t.strictSame(await countNews(orders), [1, 1])
+    t.equal(await store.getStock(sku), 97)
+  }
+})
+
+t.test('a colleague who may only handle orders runs it at the same time, and nobody is paid twice', async t => {
+  const [sku] = await addConcert('Matinee')
+  const orders = []
+  for (let count = 0; count < 6; count++) orders.push(await order({ [sku]: 1, LP: 1 }))
+
+  const { token } = await store.requestOrThrow('POST', '/tokens', { name: 'colleague', may: ['orders'] })
+  const pages = [await openPreview(t, sku), await openPreview(t, sku, token)]
+  t.equal(await pages[1].getByLabel('Make the product a draft').count(), 0)
+
+  await Promise.all(pages.map(confirm))
+  await Promise.all(pages.map(readResult))
+  t.strictSame(orders.map(listRefunds), Array(6).fill([3000]))
+  t.strictSame(await countNews(orders), Array(6).fill(1))
+})
+
+t.test('one variant is refunded, and the result has what is pending, unpaid, or no longer as previewed', async t => {
+  const [standing, seated] = await addConcert('Encore')
+  const both = await order({ [standing]: 1, [seated]: 1 })
+  const changed = await order({ [standing]: 1 })
+  const cart = { lines: [{ name: standing, quantity: 1 }], delivery: 'Door' }
+  const debit = await checkOut(store, cart)
+  stripe.pay(debit.page, { delayed: true, name: 'Debit Buyer' })
+  await getBuyerOrder(store, debit.page)
+
+  const page = await openBuyers(t, standing)
+  await page.getByLabel('Seated').uncheck()
+  await click(page, 'Refund')
+  await page.getByText('Nothing is restocked.').waitFor()
+  t.equal(await page.getByLabel('Make the product a draft').count(), 0)
+
+  const late = await checkOut(store, cart)
+  stripe.refund(changed.page, { amount: 500 })
+  stripe.refundStatus = 'pending'
+  await click(page, 'Refund €60.00')
+
+  await page.getByText('1 refund is pending. Your Stripe balance may be too low.').waitFor()
+  t.strictSame([both, changed].map(listRefunds), [[3000], [500]])
+  t.match(await readRows(page, 'Needs a look').then(String), 'a different amount is owed')
+  t.strictSame(await readRows(page, 'Not paid yet'), [
+    `#${debit.number} Debit Buyer Awaiting a bank debit`,
+    `#${late.number} Online customer Still in checkout`,
+  ])
+})
+
+t.test('a failed refund stops the run', async t => {
+  const [sku] = await addConcert('Finale')
+  const orders = []
+  for (let count = 0; count < 5; count++) orders.push(await order({ [sku]: 1 }))
+
+  stripe.refundStatus = 'failed'
+  const page = await openPreview(t, sku)
+  await confirm(page)
+  await page.getByText('Stopped, because the refund for order').waitFor()
+  t.equal((await readRows(page, 'Not refunded yet')).length, 1)
+  t.strictSame(listRefunds(orders[4]), [])
+  t.strictSame(browserErrors, [])
+})
