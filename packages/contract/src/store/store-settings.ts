@@ -71,6 +71,15 @@ const publicSettings = {
     }),
     'The brand color. The storefront adjusts it for contrast.',
   ),
+  photoFit: member(
+    Type.Enum(['fill', 'whole'], { expected: '"fill" or "whole"' }),
+    'Whether product photos are cropped to fill their tiles.',
+  ),
+  showsName: member(Type.Boolean(), "Whether the store's name appears beside its logo."),
+  appearance: member(
+    Type.Enum(['auto', 'light', 'dark'], { expected: '"auto", "light" or "dark"' }),
+    "The storefront's color scheme. `auto` follows the customer's device.",
+  ),
   manufacturer: member(multilineText(500), "The manufacturer's details, for products that don't name their own."),
   euRules: member(
     Type.Union([Type.Boolean(), Type.Null()], {
@@ -164,6 +173,9 @@ const exampleStore = {
   contactEmail: 'shop@band.example',
   publicEmail: null,
   accentColor: '#b4432a',
+  photoFit: 'fill',
+  showsName: true,
+  appearance: 'auto',
   manufacturer: '',
   euRules: null,
   paymentMethods: 'Visa, Mastercard',

@@ -30,6 +30,9 @@ export const defaultSettings: StoreSettings = {
   contactEmail: null,
   publicEmail: null,
   accentColor: null,
+  photoFit: 'whole',
+  showsName: true,
+  appearance: 'auto',
   manufacturer: '',
   euRules: true,
   paymentMethods: '',
@@ -50,4 +53,4 @@ export const defaultSettings: StoreSettings = {
   marks: [],
 }
 
-export const newStoreSettings: StoreSettings = { ...defaultSettings, euRules: null, isTaxChosen: false }
+export const newStoreSettings: StoreSettings = { ...defaultSettings, photoFit: 'fill', euRules: null, isTaxChosen: false }
