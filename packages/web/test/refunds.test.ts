@@ -24,6 +24,7 @@ import {
   getRefundableAmount,
   getRefundableShipping,
   isCanceledByRefund,
+  isShippingRefunded,
   isStillInShop,
   selectAllItems,
   splitRefund,
@@ -81,6 +82,12 @@ t.test('everything with shipping is what is left after earlier refunds and charg
   const order = createOrder({ pendingRefunds: 5, chargedBack: 30 }, { refunded: 10 })
   t.equal(suggestRefundAmount(order, { quantities: selectAllItems(order), includesShipping: true }), 26.33)
   t.equal(getRefundableAmount(createOrder({ chargedBack: 71.33 })), 0)
+})
+
+t.test('shipping shows as refunded once refunds without items cover it', async t => {
+  const isCovered = (refunded: number) => isShippingRefunded(createOrder({ refunded }, { refunded }))
+  t.strictSame([0, 8.37, 8.38, 20].map(isCovered), [false, false, true, true])
+  t.equal(isShippingRefunded(createOrder({ failedRefund: { total: 8.38 } })), false)
 })
 
 t.test('shipping that was refunded first is not offered again, and the items keep their value', async t => {

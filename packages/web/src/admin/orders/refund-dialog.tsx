@@ -32,6 +32,7 @@ import {
   getRefundableAmount,
   getRefundableShipping,
   isCanceledByRefund,
+  isShippingRefunded,
   isUnshipped,
   type Quantities,
   type RefundDraft,
@@ -113,6 +114,9 @@ export function RefundDialog({ state }: { state: DialogState }) {
               : t('Refund shipping and fees ({amount})', shippingValues)
           }
         />
+      )}
+      {shipping === 0 && isOnlineOrder(order) && isShippingRefunded(order) && (
+        <Checkbox checked disabled label={t('Refund shipping (covered by an earlier refund)')} />
       )}
       {(quantities.size > 0 || cancels) && <RestockField choice={restockChoice} label={t('Put items back in stock')} />}
       <RefundMethodField order={order} method={method} onChange={setMethod} />

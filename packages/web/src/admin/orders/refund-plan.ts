@@ -79,13 +79,23 @@ export function getRefundableShipping(order: OrderDetails, quantities: Quantitie
   const { goodwill } = sumRefundsByPurpose(order, promised)
   const left = sumAmounts([getRefundableAmount(order), -getOwedAmount(order)])
   const leftAfterItems = sumAmounts([left, goodwill, -itemsValue, -(order.waived ?? 0)])
-  const lines = order.lines.map(line => ({ ...line, returned: line.quantity }))
-  const allItemsValue = calculateReturnedValue({ ...order, lines })
 
   // The money for the selected items may fill the place of a failed refund of shipping, which is then due again.
   const { shipping } = sumRefundsByPurpose(order, sumAmounts([promised, getItemsValue(order, quantities)]))
-  const unrefundedFees = sumAmounts([order.payment?.amount ?? order.total, -allItemsValue, -shipping])
+  const unrefundedFees = sumAmounts([getPaidFees(order), -shipping])
   return Math.max(0, Math.min(left, leftAfterItems, unrefundedFees))
+}
+
+function getPaidFees(order: OrderDetails): number {
+  const lines = order.lines.map(line => ({ ...line, returned: line.quantity }))
+  return sumAmounts([order.payment?.amount ?? order.total, -calculateReturnedValue({ ...order, lines })])
+}
+
+/** A refund that names no items, such as one in Stripe's Dashboard, counts toward shipping first. */
+export function isShippingRefunded(order: OrderDetails): boolean {
+  const fees = getPaidFees(order)
+  const beyondReturns = sumAmounts([sumIssuedRefunds(order), -calculateReturnedValue(order)])
+  return fees > 0 && beyondReturns >= fees && getRefundableShipping(order) === 0
 }
 
 /** What the refund dialog holds. It tells the seller's own choices from those that were made for them. */

@@ -19,7 +19,7 @@ interface FormProps {
 /** Returns the trimmed value of the field with this name. */
 export type GetFormField = (name: string) => string
 
-type CheckboxProps = Pick<ComponentProps<'input'>, 'name' | 'checked' | 'defaultChecked' | 'onChange'> & {
+type CheckboxProps = Pick<ComponentProps<'input'>, 'name' | 'checked' | 'defaultChecked' | 'disabled' | 'onChange'> & {
   label: string
 }
 
