@@ -48,10 +48,10 @@ export function ProductRefundDialog({ product, skus, rows, onClose }: ProductRef
 
     // A repeated run leaves out the orders that are already refunded, so all messages are queued before any refund.
     const sendsMessage = message.text !== '' && !controller.signal.aborted
-    const messages = sendsMessage ? await sendMessage(message.text, recipients) : null
+    const sentMessage = sendsMessage ? await sendMessage(message.text, recipients) : null
 
     const result = await refundProduct(ready, { skus, signal: controller.signal, onProgress: setDoneCount })
-    setOutcome({ ...result, messageCount: messages?.sentCount ?? null })
+    setOutcome({ ...result, sentMessage })
     void refreshAlerts()
   }
 

@@ -1,5 +1,7 @@
 import { t } from '../../shared/i18n.ts'
 import { useAsyncData } from '../../shared/ui/hooks.ts'
+import { SkippedOrders } from '../orders/message-composer.tsx'
+import type { SentMessage } from '../orders/messages.ts'
 import { ActionError } from '../orders/order-dialog.tsx'
 import { formatCurrency } from '../state/format.ts'
 import { getErrorMessages } from '../ui/error-messages.ts'
@@ -9,13 +11,12 @@ import { fetchProductOrders, listOrderNumbers, selectByStatus, sumPlannedRefunds
 import type { RefundRunResult } from './refund-run.ts'
 
 export interface ProductRefundOutcome extends RefundRunResult {
-  /** How many orders get the message, or null if there was none. */
-  readonly messageCount: number | null
+  readonly sentMessage: SentMessage | null
 }
 
 /** Reads the orders again, so that it also lists those that were placed or changed during the run. */
 export function RefundResult({ outcome, skus }: { outcome: ProductRefundOutcome; skus: readonly string[] }) {
-  const { finished, errors, messageCount } = outcome
+  const { finished, errors, sentMessage } = outcome
   const { data: rows, error } = useAsyncData(() => fetchProductOrders(skus), [])
 
   if (error !== null) {
@@ -40,7 +41,7 @@ export function RefundResult({ outcome, skus }: { outcome: ProductRefundOutcome;
     <>
       <p role="status">
         <b>{t('Refunded {amount} in {count} orders.', { amount, count: refunded.length })}</b>{' '}
-        {messageCount !== null && t('{count} orders get your message.', { count: messageCount })}
+        {sentMessage && t('{count} orders get your message.', { count: sentMessage.sentCount })}
       </p>
       {[...new Set(errors.flatMap(getErrorMessages))].map(message => (
         <Notice key={message} isAlert title={message} />
@@ -55,6 +56,7 @@ export function RefundResult({ outcome, skus }: { outcome: ProductRefundOutcome;
       <OrderRows title={t('Not paid yet')} rows={unpaid} />
       {unpaid.length > 0 && <p>{t('These customers may still pay, so run the refund again later.')}</p>}
       <OrderRows title={t('Needs a look')} rows={selectByStatus(rows, 'review')} />
+      {sentMessage && <SkippedOrders skipped={sentMessage.skipped} />}
     </>
   )
 }
