@@ -71,14 +71,14 @@ t.test('25 drafts get a launch time and become active in ten clicks, and none ca
   await page.getByText('25 products updated.').waitFor()
   t.equal(await page.evaluate('window.clicks'), 6, 'and two to choose the status')
 
-  const change = { opens: '2099-05-01T17:00:00.000Z', isDraft: false }
+  const change = { opens: '2099-05-01T09:00:00.000Z', isDraft: false }
   t.strictSame((await request).postDataJSON().listings[0], { id: 'vase-0', ...change }, 'both are one write')
   for (const name of names) {
     t.hasStrict(await getListing(name), change)
     t.hasStrict((await tryCheckout(shop, { lines: [{ name, quantity: 1 }] })).error, { cause: 'before-launch', name })
   }
   t.hasStrict(await getListing('plate'), { opens: null, version: 0 })
-  t.equal(await page.getByText(/^Launches May 2, 2:00\sAM$/).count(), 25)
+  t.equal(await page.getByText(/^Launches May 1, 6:00\sPM$/).count(), 25)
 })
 
 t.test('a time that is past or half typed saves nothing, and a launch time can be removed', async t => {

@@ -96,10 +96,10 @@ t.test('every server serves the newest logo under a new URL, and a logo alone op
   t.equal(await first.brandImages.read('logo'), null)
 })
 
-t.test("a new store leaves tax and the EU's rules open, and one from an older release keeps both", async t => {
+t.test("only a new store leaves tax and the EU's rules open, and crops its photos", async t => {
   const { store, editor } = await start(t, new FakeRecordLog())
   await editor.change({ key, stripeTax: null })
-  t.hasStrict(store.settings, { euRules: null, isTaxChosen: false })
+  t.hasStrict(store.settings, { euRules: null, isTaxChosen: false, photoFit: 'fill' })
 
   await editor.change({ hasVAT: true })
   await editor.change({ name: 'Pots' })
@@ -110,6 +110,7 @@ t.test("a new store leaves tax and the EU's rules open, and one from an older re
   await older.shared.records.write([{ path: draftSettingsPath, body }])
   await older.editor.change({ name: 'Pots' })
   t.hasStrict(older.store.settings, { euRules: true, isTaxChosen: true })
+  t.hasStrict(older.store.settings, { photoFit: 'whole', showsName: true, appearance: 'auto' })
 })
 
 t.test('a store with mistakes from an older release still saves, and another server enforces the rules', async t => {

@@ -53,4 +53,9 @@ export const defaultSettings: StoreSettings = {
   marks: [],
 }
 
-export const newStoreSettings: StoreSettings = { ...defaultSettings, photoFit: 'fill', euRules: null, isTaxChosen: false }
+export const newStoreSettings: StoreSettings = {
+  ...defaultSettings,
+  photoFit: 'fill',
+  euRules: null,
+  isTaxChosen: false,
+}

@@ -1,5 +1,6 @@
 import { getSystemTimeZone, getTimeZoneName, toLocalDate } from '@bazaar/contract/util/days'
 import { computed, signal } from '@preact/signals'
+import { ApiRequestError } from '../../shared/api.ts'
 import { serverNow } from '../../shared/clock.ts'
 import { t } from '../../shared/i18n.ts'
 import { formatLongDate, formatTimeOfDay } from '../state/format.ts'
@@ -9,6 +10,8 @@ import { Button } from '../ui/button.tsx'
 import { Dialog, DialogActions } from '../ui/dialog.tsx'
 import { TextField } from '../ui/fields.tsx'
 import { Form } from '../ui/form.tsx'
+import { showToast } from '../ui/toast-state.ts'
+import { findTimeZone } from './find-time-zone.ts'
 
 const maxClockSkewMs = 15 * 60_000
 
@@ -27,6 +30,17 @@ async function saveTimeZone(timeZone: string): Promise<void> {
   await sendMutation(t('Time zone: {zone}', { zone: timeZone }), 'PUT', '/clock', { timeZone })
   await loadClusterStatus()
   closeTimeZoneDialog()
+}
+
+async function saveTypedTimeZone(text: string): Promise<void> {
+  const zone = findTimeZone(text)
+  if (zone === undefined) {
+    const message = t('Enter a time zone, such as Europe/London, or type a large city nearby and choose from the list.')
+    throw new ApiRequestError('INVALID', message)
+  }
+
+  await saveTimeZone(zone)
+  showToast(t('Time zone: {zone}', { zone }))
 }
 
 /** Corrects timestamps written while the server's clock was ahead. Sends today's date so the server can check it. */
@@ -97,7 +111,7 @@ function FutureDatesForm({ latestMs }: { latestMs: number }) {
 
 const TimeZoneDialog = () => (
   <Dialog title={t('Time zone')} onClose={closeTimeZoneDialog}>
-    <Form class="stack" onSubmit={getField => saveTimeZone(getField('zone'))}>
+    <Form class="stack" onSubmit={getField => saveTypedTimeZone(getField('zone'))}>
       <TextField
         label={t('Your shop’s time zone')}
         hint={t('Each day’s sales start at midnight in this zone. Past days don’t change.')}

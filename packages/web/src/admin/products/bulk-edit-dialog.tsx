@@ -5,7 +5,7 @@ import { Button } from '../ui/button.tsx'
 import { Dialog, DialogActions } from '../ui/dialog.tsx'
 import { Field, TextField } from '../ui/fields.tsx'
 import { Checkbox, Form } from '../ui/form.tsx'
-import { checkLaunchTime } from '../ui/launch-time.ts'
+import { checkLaunchTime, parseLaunchTime } from '../ui/launch-time.ts'
 import { LaunchTimeField } from '../ui/launch-time-field.tsx'
 import { showToast } from '../ui/toast-state.ts'
 import { type BulkChange, changeProducts, type Failures } from './bulk-changes.ts'
@@ -27,7 +27,6 @@ export function EditDialog({ selection, onClose }: { selection: ProductSelection
   const [isSaving, setSaving] = useState(false)
   const { groups } = selection
   const count = groups.length
-  const { timeZone } = Intl.DateTimeFormat().resolvedOptions()
 
   const set = (changes: Partial<EditForm>) => {
     setForm(current => ({ ...current, ...changes }))
@@ -60,7 +59,7 @@ export function EditDialog({ selection, onClose }: { selection: ProductSelection
       <Form class="stack" onSubmit={save}>
         {!form.clearsLaunchTime && (
           <LaunchTimeField
-            hint={t('Leave this empty to keep each product’s launch time. Time zone: {timeZone}.', { timeZone })}
+            hint={t('Leave this empty to keep each product’s launch time.')}
             error={timeError}
             value={form.launchTime}
             onValueChange={launchTime => set({ launchTime })}
@@ -112,7 +111,7 @@ const CategoryFields = ({ form, set }: FieldsProps) => (
 function toChange({ launchTime, clearsLaunchTime, status, category, newName }: EditForm): BulkChange {
   const change: BulkChange = {}
   if (clearsLaunchTime) change.opens = null
-  else if (launchTime !== '') change.opens = new Date(launchTime).toISOString()
+  else if (launchTime !== '') change.opens = parseLaunchTime(launchTime)
   if (status !== unchanged) change.isDraft = status === 'draft'
   if (category !== unchanged) change.category = (category === newCategory ? newName.trim() : category) || null
   return change

@@ -6,12 +6,13 @@ import { serverNow } from '../../shared/clock.ts'
 import { t } from '../../shared/i18n.ts'
 import type { Slots } from '../../shared/ui/components.tsx'
 import { useAction } from '../../shared/ui/hooks.ts'
-import { formatCurrency, formatDateTime, formatInteger } from '../state/format.ts'
+import { formatCurrency, formatInteger } from '../state/format.ts'
 import { restoreSku } from '../state/listing-state.ts'
 import { getEditorHref } from '../state/product-api.ts'
 import { getCommittedUnits } from '../state/shop-state.ts'
 import { Button } from '../ui/button.tsx'
 import { getErrorMessages } from '../ui/error-messages.ts'
+import { formatLaunchTime } from '../ui/launch-time.ts'
 import { Badge } from '../ui/layout.tsx'
 import { getDisplayedSku } from '../ui/sku.ts'
 import { Thumbnail } from '../ui/thumbnail.tsx'
@@ -139,7 +140,7 @@ const TitleCells = ({ group: { key, title, listing }, children }: Slots<'childre
       </a>{' '}
       {listing?.isDraft && <Badge>{t('Draft')}</Badge>}{' '}
       {listing && isBeforeLaunch(listing.opens, serverNow.peek()) && (
-        <Badge>{t('Launches {time}', { time: formatDateTime(listing.opens) })}</Badge>
+        <Badge>{t('Launches {time}', { time: formatLaunchTime(listing.opens) })}</Badge>
       )}{' '}
       {listing && productDrafts.value.has(listing.id) && <Badge tone="warn">{t('Unsaved changes')}</Badge>}
       {children}

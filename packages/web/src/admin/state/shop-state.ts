@@ -40,9 +40,13 @@ const preferredReplica = computed(() => {
 })
 
 /** The time zone as JSON, so an equal zone in a new status object doesn't cause a re-render. */
-const timeZoneJson = computed(() =>
-  JSON.stringify(preferredReplica.value?.chosenZone ?? preferredReplica.value?.zone ?? getSystemTimeZone()),
-)
+const timeZoneJson = signal(JSON.stringify(getSystemTimeZone()))
+
+// While every replica is down, the last known zone stays, or a launch time would be saved in the browser's.
+effect(() => {
+  const zone = preferredReplica.value?.chosenZone ?? preferredReplica.value?.zone
+  if (zone !== undefined) timeZoneJson.value = JSON.stringify(zone)
+})
 
 /** The shop's time zone, which decides when a day begins. Until it has loaded, this is the browser's time zone. */
 export const shopTimeZone = computed<ShopTimeZone>(() => JSON.parse(timeZoneJson.value))

@@ -2,9 +2,11 @@ import { useLayoutEffect, useRef } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
 import type { Slots } from '../../shared/ui/components.tsx'
 import { Field } from './fields.tsx'
-import { incompleteTime } from './launch-time.ts'
+import { incompleteTime, isRepeatedTime, launchTimeZone } from './launch-time.ts'
 
 type LaunchTimeFieldProps = Slots<'hint' | 'error'> & { value: string; onValueChange: (text: string) => void }
+
+const repeatedTimeHint = t('The clocks go back that day, so this time occurs twice. Entering it chooses the first.')
 
 /** Browsers report a half-typed time as empty, and send no input event for it. This reports it as `incompleteTime`. */
 export function LaunchTimeField({ value, onValueChange, hint, error }: LaunchTimeFieldProps) {
@@ -21,14 +23,19 @@ export function LaunchTimeField({ value, onValueChange, hint, error }: LaunchTim
   }, [value])
 
   return (
-    <Field label={t('Launch time')} hint={hint} error={error}>
+    <Field
+      label={t('Launch time ({zone})', { zone: launchTimeZone.value })}
+      hint={isRepeatedTime(value) ? repeatedTimeHint : hint}
+      error={error}
+    >
       <input
         ref={inputRef}
         type="datetime-local"
         aria-invalid={error ? true : undefined}
         value={value === incompleteTime ? '' : value}
         onInput={report}
-        onKeyUp={report}
+        // After Enter submits another section, its release lands in this new, empty field, and would clear the error.
+        onKeyUp={event => event.key !== 'Enter' && report(event)}
         onBlur={report}
       />
     </Field>

@@ -7,7 +7,7 @@ import { listingCategories } from '../../state/listing-state.ts'
 import { baseUrl, externalUrl } from '../../state/shop-state.ts'
 import { Button } from '../../ui/button.tsx'
 import { Field, MoneyInput, TextField } from '../../ui/fields.tsx'
-import { toLaunchTimeInput } from '../../ui/launch-time.ts'
+import { parseLaunchTime, toLaunchTimeInput } from '../../ui/launch-time.ts'
 import { LaunchTimeField } from '../../ui/launch-time-field.tsx'
 import { Card } from '../../ui/layout.tsx'
 import { isParseError, parsePriceInput } from '../../ui/number-input.ts'
@@ -65,15 +65,12 @@ export function PublishingCard({ form, errors, edit, link }: EditorProps & { lin
 }
 
 function LaunchTime({ form, errors, edit }: EditorProps) {
-  const { timeZone } = Intl.DateTimeFormat().resolvedOptions()
   const onValueChange = (text: string) =>
-    createSetter(edit)({ opensText: text || undefined, opens: new Date(text).toJSON() })
+    createSetter(edit)({ opensText: text || undefined, opens: parseLaunchTime(text) })
 
   return (
     <LaunchTimeField
-      hint={t('Optional. Until then, customers see this product with a countdown. Time zone: {timeZone}.', {
-        timeZone,
-      })}
+      hint={t('Optional. Until then, customers see this product with a countdown.')}
       error={errors.opens}
       value={form.opensText ?? toLaunchTimeInput(form.opens)}
       onValueChange={onValueChange}

@@ -4,7 +4,7 @@ import type { ShippingMethod, StoreChange } from '@bazaar/contract'
 import { findNewDuplicateTitle } from '@bazaar/contract/api/shipping-rules'
 import { t } from '../../../shared/i18n.ts'
 import { formatPlainAmount } from '../../state/format.ts'
-import { checkLaunchTime, toLaunchTimeInput } from '../../ui/launch-time.ts'
+import { checkLaunchTime, parseLaunchTime, toLaunchTimeInput } from '../../ui/launch-time.ts'
 import { isParseError, parsePriceInput } from '../../ui/number-input.ts'
 import type { OwnerSettings } from './store-settings.ts'
 
@@ -30,12 +30,15 @@ export interface FormValues {
   publicEmail: string
   text: string
   accentColor: string
+  photoFit: OwnerSettings['photoFit']
+  showsName: boolean
+  appearance: OwnerSettings['appearance']
   manufacturer: string
   /** `true`, `false`, or '' to follow the currency and the shipping countries. */
   euRules: string
   paymentMethods: string
   isOpen: boolean
-  /** When the store opens, such as `2026-12-24T18:00`, in the browser's time zone. Empty means immediately. */
+  /** When the store opens, such as `2026-12-24T18:00`, in the shop's time zone. Empty means immediately. */
   opens: string
   currency: string
   payMinutes: string
@@ -64,6 +67,9 @@ export const settingInfo: Readonly<Record<SettingName, { label: string; section:
   contactEmail: { label: t('Contact email'), section: 'store' },
   text: { label: t('Tagline'), section: 'store' },
   accentColor: { label: t('Accent color'), section: 'store' },
+  photoFit: { label: t('Product photos'), section: 'store' },
+  showsName: { label: t('Show the store’s name beside the logo'), section: 'store' },
+  appearance: { label: t('Appearance'), section: 'store' },
   isOpen: { label: t('Store is open'), section: 'store' },
   opens: { label: t('Launch time'), section: 'store' },
   currency: { label: t('Currency'), section: 'store' },
@@ -92,6 +98,10 @@ export function toFormValues(store: OwnerSettings): FormValues {
     publicEmail: store.publicEmail ?? '',
     text,
     accentColor: store.accentColor?.toUpperCase() ?? '',
+    // During an upgrade, a server with version 1.4 may respond without these three.
+    photoFit: store.photoFit ?? 'whole',
+    showsName: store.showsName ?? true,
+    appearance: store.appearance ?? 'auto',
     manufacturer,
     euRules: String(store.euRules ?? ''),
     paymentMethods,
@@ -136,6 +146,9 @@ export function parseFormValues(
     errors.taxNote = errors.taxText
   }
 
+  // If the store opened without its launch time, the sale would start at once.
+  if (errors.opens !== undefined && values.isOpen !== undefined) errors.isOpen = errors.opens
+
   return { change: Object.fromEntries(entries), errors }
 }
 
@@ -158,6 +171,9 @@ const parsers: { [Name in SettingName]: Parser<FormValues[Name]> } = {
     if (color === null && text.trim() !== '') reportError(t('Enter a color code, such as #B4432A.'))
     return color
   },
+  photoFit: String,
+  showsName: Boolean,
+  appearance: String,
   manufacturer: text => text.trim(),
   euRules: parseEuRules,
   paymentMethods: toSingleLine,
@@ -167,7 +183,7 @@ const parsers: { [Name in SettingName]: Parser<FormValues[Name]> } = {
     if (text === '') return null
 
     const problem = checkLaunchTime(text)
-    return problem === undefined ? new Date(text).toISOString() : reportError(problem)
+    return problem === undefined ? parseLaunchTime(text) : reportError(problem)
   },
   currency: String,
   payMinutes: Number,

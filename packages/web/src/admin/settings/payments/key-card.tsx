@@ -110,8 +110,9 @@ function checkKey(key: string, wantedMode: StripeMode | null): string {
 
 /** Stripe checks the key against the store's settings, so unsaved changes are saved first. */
 async function saveKey(key: string, onSaved: () => void): Promise<void> {
-  // Checkout needs these two. Anything else that is unfinished, such as a legal page, can wait.
-  if (!(await saveDrafts(name => name === 'name' || name === 'delivery'))) return showFirstError()
+  // Checkout needs a name and a shipping rate, and without its launch time, the sale would start at once.
+  // Anything else that is unfinished, such as a legal page, can wait.
+  if (!(await saveDrafts(name => ['name', 'delivery', 'opens'].includes(name)))) return showFirstError()
 
   // A new key opens the store by default, but a store that its owner has closed must stay closed.
   const { state, isOpen } = await loadStoreSettings()

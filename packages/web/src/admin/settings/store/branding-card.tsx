@@ -1,12 +1,15 @@
-import { adjustAccent, type ColorScheme, defaultAccentColor } from '@bazaar/contract/store/color'
+import { defaultAccentColor } from '@bazaar/contract/store/color'
 import { t } from '../../../shared/i18n.ts'
 import { Input } from '../../../shared/ui/components.tsx'
+import { Toggle } from '../../ui/fields.tsx'
 import { Icon } from '../../ui/icon.tsx'
 import { Card } from '../../ui/layout.tsx'
+import { SelectField } from '../form/controls.tsx'
 import { fieldErrors, getFormValues, setDraft } from '../form/drafts.ts'
 import { parseColor, settingInfo } from '../form/form-values.ts'
 import { ImageSetting } from '../form/image-setting.tsx'
 import type { SectionProps } from '../form/store-settings.ts'
+import { HeaderPreview } from './header-preview.tsx'
 
 const swatches = [
   { name: t('Rust'), color: '#b4432a' },
@@ -18,6 +21,7 @@ const swatches = [
 
 export function BrandingCard({ store }: SectionProps) {
   const { logo, header } = store
+  const { showsName, appearance, photoFit } = getFormValues(store)
 
   return (
     <Card title={t('Branding')}>
@@ -34,7 +38,36 @@ export function BrandingCard({ store }: SectionProps) {
           <small>{t('For your store, emails, and packing slips.')}</small>
         </span>
       </ImageSetting>
+      {logo && (
+        <Toggle
+          label={settingInfo.showsName.label}
+          checked={showsName}
+          onChange={isOn => setDraft('showsName', isOn)}
+        />
+      )}
       <AccentPicker store={store} />
+      <SelectField
+        label={settingInfo.appearance.label}
+        hint={t('Automatic follows each customer’s device, and outlines your logo to keep it visible.')}
+        options={[
+          ['auto', t('Automatic')],
+          ['light', t('Light')],
+          ['dark', t('Dark')],
+        ]}
+        value={appearance}
+        onChange={choice => setDraft('appearance', choice as typeof appearance)}
+      />
+      <HeaderPreview store={store} />
+      <SelectField
+        label={settingInfo.photoFit.label}
+        hint={t('Filling crops the edges. A product’s own page always shows the whole photo.')}
+        options={[
+          ['fill', t('Fill the tiles')],
+          ['whole', t('Show them whole')],
+        ]}
+        value={photoFit}
+        onChange={choice => setDraft('photoFit', choice as typeof photoFit)}
+      />
       <ImageSetting kind="header" url={header?.url}>
         <span class="grow">
           <b>{t('Header image')}</b> <span class="quiet">{t('(optional)')}</span>
@@ -84,10 +117,6 @@ function AccentPicker({ store }: SectionProps) {
           onValueChange={code => setDraft('accentColor', code)}
         />
       </div>
-      <div class="row wrap accent-samples" aria-hidden="true">
-        <AccentSample color={color ?? store.accentColor} scheme="light" />
-        <AccentSample color={color ?? store.accentColor} scheme="dark" />
-      </div>
       {error ? (
         <small class="error" role="alert">
           {error}
@@ -98,9 +127,3 @@ function AccentPicker({ store }: SectionProps) {
     </fieldset>
   )
 }
-
-const AccentSample = ({ color, scheme }: { color: string | null; scheme: ColorScheme }) => (
-  <span class={`accent-sample ${scheme}`}>
-    <span style={{ background: adjustAccent(color, scheme) }}>{t('Buy')}</span>
-  </span>
-)

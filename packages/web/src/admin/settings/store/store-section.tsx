@@ -1,6 +1,7 @@
-import { dateLocale, language, t } from '../../../shared/i18n.ts'
+import { language, t } from '../../../shared/i18n.ts'
 import { buildHref } from '../../state/router.ts'
 import { Field, TextField, Toggle } from '../../ui/fields.tsx'
+import { formatLaunchTime } from '../../ui/launch-time.ts'
 import { LaunchTimeField } from '../../ui/launch-time-field.tsx'
 import { Badge, Card } from '../../ui/layout.tsx'
 import { SelectField, type SelectOption, TextSetting } from '../form/controls.tsx'
@@ -67,20 +68,15 @@ function CurrencyField({ store }: SectionProps) {
   )
 }
 
-/** The launch time is shown in the browser's time zone, because the owner entered it in that zone. */
-const launchTimeFormatter = new Intl.DateTimeFormat(dateLocale, { dateStyle: 'medium', timeStyle: 'short' })
-
 function StateBadge({ store: { state, opens } }: SectionProps) {
   if (state === 'open') return <Badge tone="open">{t('Open')}</Badge>
   if (state === 'down') return <Badge tone="warn">{t('Customers can’t pay')}</Badge>
   if (state !== 'soon') return <Badge>{state === 'none' ? t('Not open yet') : t('Closed')}</Badge>
 
-  return <Badge>{t('Opens {time}', { time: launchTimeFormatter.format(new Date(opens ?? 0)) })}</Badge>
+  return <Badge>{t('Opens {time}', { time: formatLaunchTime(opens) })}</Badge>
 }
 
 function AvailabilityCard({ store }: SectionProps) {
-  const { timeZone } = launchTimeFormatter.resolvedOptions()
-
   return (
     <Card title={t('Availability')} action={<StateBadge store={store} />}>
       {store.state === 'none' ? (
@@ -101,9 +97,7 @@ function AvailabilityCard({ store }: SectionProps) {
         value={getFormValues(store).opens}
         error={fieldErrors.value.opens}
         onValueChange={text => setDraft('opens', text)}
-        hint={t('Optional. Until then, customers see your products and a countdown. Time zone: {timeZone}.', {
-          timeZone,
-        })}
+        hint={t('Optional. Until then, customers see your products and a countdown.')}
       />
     </Card>
   )
