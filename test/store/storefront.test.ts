@@ -217,7 +217,7 @@ t.test('a variant without a photo shows the cover, and keeps its title in the ca
   const page = await open(t)
   const getFit = (selector: string) =>
     page.evaluate(`getComputedStyle(document.querySelector('${selector}')).objectFit`)
-  t.equal(await getFit('.tile img'), 'contain', 'a 5:4 photo is too far from 4:3 to be cropped')
+  t.equal(await getFit('.tile img'), 'cover', 'a new store fills its tiles')
 
   await visit(page, `${cluster.url}/p/tour-shirt?option1=Natural&option2=M`)
   t.equal(await getFit('.photos img'), 'contain')

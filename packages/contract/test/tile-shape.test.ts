@@ -31,10 +31,17 @@ t.test('missing covers and unknown sizes don’t count', async t => {
   t.equal(chooseTileShape([null, null, size(0, 0), size(0, 0), portrait]), '3x4')
 })
 
-t.test('only a photo within 3% of the shape is cropped', async t => {
-  const fits = [1164, 1166, 1200, 1235, 1237].map(width => getTileFit(size(width, 1600), '3x4'))
+t.test('with whole photos, only one within 3% of the shape is cropped', async t => {
+  const fits = [1164, 1166, 1200, 1235, 1237].map(width => getTileFit(size(width, 1600), '3x4', 'whole'))
 
   t.strictSame(fits, ['tall', 'fill', 'fill', 'fill', 'wide'])
-  t.equal(getTileFit(square, '4x3'), 'tall')
-  t.equal(getTileFit(size(0, 0), '1x1'), 'unknown')
+  t.equal(getTileFit(square, '4x3', 'whole'), 'tall')
+  t.equal(getTileFit(size(0, 0), '1x1', 'whole'), 'unknown')
+})
+
+t.test('with filled tiles, a photo is cropped unless it would lose more than half', async t => {
+  const fits = [599, 600, 1600, 2400, 2401].map(width => getTileFit(size(width, 1600), '3x4', 'fill'))
+
+  t.strictSame(fits, ['tall', 'fill', 'fill', 'fill', 'wide'])
+  t.equal(getTileFit(size(0, 0), '1x1', 'fill'), 'unknown')
 })

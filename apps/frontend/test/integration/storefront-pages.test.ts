@@ -88,9 +88,9 @@ t.test('a link selects a variant, and the page says how many are left', async t 
   const get = serveStorefront(t, makeStorefrontSources([shirt]))
   const readSize = async (size: string) => readVisibleText((await get(`/p/shirt?option1=${size}`)).body)
 
-  t.match(await readSize('S'), 'In stockAdd to cart')
-  t.match(await readSize('M'), 'Only 2 left · 3 in other cartsAdd to cart')
-  t.match(await readSize('L'), /1 in another cart\. Check back in \d+ minutes\.Reserved for now/)
+  t.match(await readSize('S'), 'Add to cartIn stock')
+  t.match(await readSize('M'), 'Add to cartOnly 2 left · 3 in other carts')
+  t.match(await readSize('L'), /Reserved for now1 in another cart\. Check back in \d+ minutes\./)
   t.match(await readSize('XL'), /€28\.00.*Sold out/)
   t.match(await readSize('unknown'), 'Select Size')
   t.match((await get('/p/shirt?option1=M')).body, 'name="add" value="TS-M"')
@@ -120,9 +120,9 @@ t.test('a product page names the purchase limit, and no stock before the launch'
   const get = serveStorefront(t, sources)
   const read = async (id: string) => readVisibleText((await get(`/p/${id}`)).body)
 
-  t.match(await read('pin'), 'In stock · Limit 2 per orderAdd to cart')
+  t.match(await read('pin'), 'Add to cartIn stock · Limit 2 per order')
   t.match(await read('card'), 'Limit 10 per order', "the store's cart limit is lower")
-  t.match(await read('print'), 'Limit 1 per orderComing soon')
+  t.match(await read('print'), 'Coming soonLimit 1 per order')
   t.notMatch(await read('print'), 'In stock')
 
   Object.assign(sources.store, { state: 'soon', settings: { ...sources.store.settings, opens } })

@@ -7,8 +7,11 @@ export type TileShape = keyof typeof tileRatios
 
 const tileShapes = Object.keys(tileRatios) as TileShape[]
 
-/** A photo whose proportions differ from its tile's by at most this factor is cropped to fill it. */
-const maxCropFactor = 1.03
+/**
+ * A photo whose proportions differ from its tile's by at most this factor is cropped to fill it. A store with whole
+ * photos loses only a sliver, and one that fills its tiles never loses more than half of a photo.
+ */
+const maxCropFactors = { whole: 1.03, fill: 2 } as const
 
 /** Both are 0 if the image's size is unknown. */
 interface Dimensions {
@@ -16,7 +19,7 @@ interface Dimensions {
   readonly height: number
 }
 
-/** A `wide` or `tall` photo stays whole, and spans only its tile's width or height. */
+/** A `wide` or `tall` photo stays whole, with a margin around it. */
 export type TileFit = 'fill' | 'wide' | 'tall' | 'unknown'
 
 /** Returns the shape that the most covers are closest to. */
@@ -32,9 +35,9 @@ export function chooseTileShape(covers: Iterable<Dimensions | null>): TileShape 
   return findBestShape(shape => counts.get(shape) ?? 0)
 }
 
-export function getTileFit(cover: Dimensions, shape: TileShape): TileFit {
+export function getTileFit(cover: Dimensions, shape: TileShape, photoFit: keyof typeof maxCropFactors): TileFit {
   if (!hasSize(cover)) return 'unknown'
-  if (getMismatch(cover, shape) <= maxCropFactor) return 'fill'
+  if (getMismatch(cover, shape) <= maxCropFactors[photoFit]) return 'fill'
 
   return cover.width / cover.height > tileRatios[shape] ? 'wide' : 'tall'
 }

@@ -1,10 +1,19 @@
 import { hash } from 'node:crypto'
-import type { StorefrontPageData } from '@bazaar/contract'
+import type { StorefrontInfo, StorefrontPageData } from '@bazaar/contract'
 import { adjustAccent } from '@bazaar/contract/store/color'
 import type { StorefrontBundle } from './bundles.ts'
 import { escapeMarkup, toEmbeddedJson } from './markup.ts'
 import { renderMetadata } from './metadata.ts'
 import type { PageRequest } from './page-request.ts'
+
+/** The media query of every dark style. It names the screen, so a printout is light with any appearance. */
+const darkQuery = /screen and \(prefers-color-scheme: ?dark\)/g
+
+/** What replaces that query if the seller has chosen one appearance for all visitors. */
+const forcedDarkQueries = { light: 'not all', dark: 'screen' } as const
+
+/** Light surfaces show the accent at 6% opacity. These are the last digits of `#rrggbbaa`. */
+const tintAlpha = '0f'
 
 /** Renders a whole HTML document, and the Content-Security-Policy that allows its styles. */
 export function renderStorefrontDocument(
@@ -13,11 +22,10 @@ export function renderStorefrontDocument(
   { language, basePath, shopUrl }: PageRequest,
 ): { html: string; policy: string } {
   const { title, body } = bundle.renderer.renderStorefront(data)
-  const { accentColor, logo } = data.store
+  const { logo } = data.store
 
   // The styles are inline, so that the page can be painted after one round trip.
-  const accents = `--light-accent:${adjustAccent(accentColor, 'light')};--dark-accent:${adjustAccent(accentColor, 'dark')}`
-  const style = `${bundle.style}:root{${accents}}`
+  const style = applyBranding(bundle.style, data.store)
 
   const html = [
     '<!doctype html>',
@@ -53,4 +61,12 @@ export function renderStorefrontDocument(
   ].join('; ')
 
   return { html, policy }
+}
+
+function applyBranding(style: string, { accentColor, appearance }: StorefrontInfo): string {
+  const rules = appearance === 'auto' ? style : style.replace(darkQuery, forcedDarkQueries[appearance])
+  const light = adjustAccent(accentColor, 'light')
+  const dark = adjustAccent(accentColor, 'dark')
+
+  return `${rules}:root{--light-accent:${light};--light-tint:${light}${tintAlpha};--dark-accent:${dark}}`
 }

@@ -19,10 +19,10 @@ export const getAnonymously = <Path extends string>(path: ApiPath<'GET', Path>):
 
 export async function reloadStorefrontInfo(): Promise<void> {
   const { data } = await getAnonymously('/store')
-  const { logo, header, guarantee } = storefrontInfo.value
+  const { logo, header, guarantee, photoFit, showsName, appearance } = storefrontInfo.value
 
-  // Swapping images would move the page under the visitor.
-  storefrontInfo.value = { ...storefrontInfo.value, ...data, logo, header, guarantee }
+  // Changing the images or the look would move the page under the visitor, and its styles are for one appearance.
+  storefrontInfo.value = { ...storefrontInfo.value, ...data, logo, header, guarantee, photoFit, showsName, appearance }
   clockOffsetMs = data.now - Date.now()
 }
 

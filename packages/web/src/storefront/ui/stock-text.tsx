@@ -15,7 +15,7 @@ const LowStock = ({ count }: { count: number }) => <span class="low">{t('Only {c
 
 /** The few words on a tile. */
 export function StockBadge({ stock }: { stock: ProductTile }) {
-  if (isUpcoming(stock.opens)) return <b>{describeLaunch(stock.opens)}</b>
+  if (isUpcoming(stock.opens)) return <b class="badge">{describeLaunch(stock.opens)}</b>
   if (isOutOfStock(stock)) return <b>{t('Sold out')}</b>
   // Unpaid orders, online or elsewhere, have reserved the remaining units. Any that aren't paid for go back on sale.
   if (stock.available <= 0) return <span class="low">{t('Reserved for now')}</span>
@@ -30,10 +30,10 @@ function describeLaunch(opens: string): string {
   const { date, time } = formatLaunchTime(opensAt, 'short')
 
   // A narrow tile breaks the line before the time, not within it.
-  return t('On sale {date}, {time}', { date, time: time.replaceAll(' ', '\u00a0') })
+  return t('Available {date}, {time}', { date, time: time.replaceAll(' ', '\u00a0') })
 }
 
-/** The line above "Add to cart". */
+/** The line below "Add to cart". */
 export function StockLine({ stock }: { stock: StockLevel }) {
   if (isOutOfStock(stock)) return <span class="visually-hidden">{t('Sold out')}</span>
 

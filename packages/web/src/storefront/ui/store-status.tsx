@@ -40,7 +40,9 @@ function LaunchCountdown({ opensAt, isProduct = false }: { opensAt: Date; isProd
       <b class="countdown" role="timer">
         {now === null ? soon : formatTimeLeft(opensAt.getTime() - now)}
       </b>
-      <p>{isProduct ? t('On sale {date} at {time}.', { date, time }) : t('Opens {date} at {time}.', { date, time })}</p>
+      <p>
+        {isProduct ? t('Available {date} at {time}.', { date, time }) : t('Opens {date} at {time}.', { date, time })}
+      </p>
       <small>{t('This page updates automatically.')}</small>
     </>
   )
