@@ -236,6 +236,16 @@ t.test('one variant is refunded, and the result has what is pending, unpaid, or 
   ])
 })
 
+t.test('staff who can’t see a draft are told that its variants are listed separately', async t => {
+  const [standing] = await addConcert('Rehearsal')
+  await order({ [standing]: 1 })
+  await store.requestOrThrow('PUT', '/listings', { listings: [{ id: 'rehearsal', isDraft: true }] })
+
+  const { token } = await store.requestOrThrow('POST', '/tokens', { name: 'box-office', may: ['orders'] })
+  const pages = [await openBuyers(t, standing), await openBuyers(t, standing, token)]
+  t.strictSame(await Promise.all(pages.map(page => page.getByText('as separate products').count())), [0, 1])
+})
+
 t.test('a failed refund stops the run', async t => {
   const [sku] = await addConcert('Finale')
   const orders = []
@@ -248,4 +258,20 @@ t.test('a failed refund stops the run', async t => {
   t.equal((await readRows(page, 'Not refunded yet')).length, 1)
   t.strictSame(listRefunds(orders[4]), [])
   t.strictSame(browserErrors, [])
+})
+
+// This comes last, because the store refuses checkouts for a while after an outage.
+t.test('the run stops while Stripe is unreachable, instead of waiting for it in every order', async t => {
+  const [sku] = await addConcert('Blackout')
+  for (let count = 0; count < 5; count++) await order({ [sku]: 1 })
+
+  const page = await openPreview(t, sku)
+  const checkedOrders = new Set<string>()
+  page.on('request', request => request.url().endsWith('/settle') && checkedOrders.add(request.url()))
+  stripe.rule = () => 'cut'
+
+  await confirm(page)
+  await page.getByText('Couldn’t check Stripe').waitFor()
+  t.equal(checkedOrders.size, 4)
+  t.equal((await readRows(page, 'Not refunded yet')).length, 5)
 })

@@ -145,6 +145,17 @@ t.test('the summary of items leaves out or marks what was taken back', async t =
   t.equal(summarizeLines({ ...order, state: 'cancelled', paidAt: null }), '3 × LP, Poster')
 })
 
+t.test('the summary marks the items of an order that was refunded in full without a return', async t => {
+  const ticket = { name: 'Ticket', price: 30, quantity: 2, returned: 0 }
+  const guestPass = { name: 'Guest pass', price: 0, quantity: 1, returned: 0 }
+  const summarize = (refunded: number, lines: object[]) =>
+    summarizeLines(createOrder({ amount: 60 }, { lines, refunded }))
+
+  t.equal(summarize(60, [ticket]), 'Refunded: 2 × Ticket')
+  t.equal(summarize(5, [ticket]), '2 × Ticket')
+  t.equal(summarize(60, [{ ...ticket, returned: 2 }, guestPass]), 'Guest pass')
+})
+
 t.test('the read of Stripe is skipped on an older server, but not after another error', async t => {
   const data = createOrder()
   mockApi(createFailure('NOT_FOUND', {}, 404), { data })

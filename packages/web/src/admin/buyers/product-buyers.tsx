@@ -4,9 +4,10 @@ import { useAsyncData } from '../../shared/ui/hooks.ts'
 import { MessageDialog } from '../orders/message-composer.tsx'
 import { ActionError } from '../orders/order-dialog.tsx'
 import type { ProductGroup } from '../products/store-order.ts'
+import { userCan } from '../state/shop-state.ts'
 import { Button } from '../ui/button.tsx'
 import { Checkbox } from '../ui/form.tsx'
-import { EmptyState, PageHeader } from '../ui/layout.tsx'
+import { EmptyState, Notice, PageHeader } from '../ui/layout.tsx'
 import { toggleInSet } from '../ui/selection.ts'
 import { OrderRows } from './order-rows.tsx'
 import { fetchProductOrders, listOrderNumbers, type ProductOrder, selectByStatus } from './product-orders.ts'
@@ -47,6 +48,13 @@ export function ProductBuyers({ product }: { product: ProductGroup }) {
         <Button disabled={selected.length === 0} onClick={openDialog('refund')} label={t('Refund')} />
       </PageHeader>
       <div class="stack">
+        {!userCan('stock') && (
+          <Notice isNeutral>
+            {t(
+              'Without the Products permission, you see archived variants and those of a draft as separate products. Check each one for buyers.',
+            )}
+          </Notice>
+        )}
         {variants.length > 1 && (
           <fieldset class="row wrap" aria-label={t('Variants')}>
             {variants.map(({ name, values }) => (

@@ -1,8 +1,10 @@
 import type { OrderDetails, OrderLine, RefundMethod } from '@bazaar/contract'
+import { sumIssuedRefunds } from '@bazaar/contract/api/money'
 import { storeKeyPrefix } from '@bazaar/contract/api/order-status'
 import { getOriginalNumber } from '@bazaar/contract/log/original-numbers'
 import { isStoreAdjustment } from '../../shared/adjustments.ts'
 import { t } from '../../shared/i18n.ts'
+import { getRefundableAmount } from './refund-plan.ts'
 
 /** Returns the index of the log entry that last changed the order. A higher number means a newer version. */
 export const getVersionNumber = ({ version }: OrderDetails): number => Number(/\d+/.exec(version ?? '')?.[0] ?? 0)
@@ -65,11 +67,20 @@ export const getOrderedTitle = ({ lines }: OrderDetails, name: string): string =
 
 const formatUnits = (title: string, units: number): string => (units > 1 ? `${units} × ${title}` : title)
 
+/** Once an order is shipped or ready, a full refund in Stripe's Dashboard neither cancels it nor records a return. */
+function isRefundedWithoutReturn(order: OrderDetails): boolean {
+  const hasPaidItems = order.lines.some(({ price, quantity, returned }) => price > 0 && returned < quantity)
+  return hasPaidItems && sumIssuedRefunds(order) > 0 && getRefundableAmount(order) === 0
+}
+
 /** Lists what the customer keeps. If that's nothing, it lists what they had ordered, marked as taken back. */
 export function summarizeLines(order: OrderDetails): string {
   const isCanceledSale = order.state === 'cancelled' && Boolean(order.paidAt)
   const kept = isCanceledSale ? [] : getUnreturnedLines(order)
-  if (kept.length > 0) return kept.map(({ title, units }) => formatUnits(title, units)).join(', ')
+  if (kept.length > 0) {
+    const items = kept.map(({ title, units }) => formatUnits(title, units)).join(', ')
+    return isRefundedWithoutReturn(order) ? t('Refunded: {items}', { items }) : items
+  }
 
   const items = order.lines.map(line => formatUnits(getLineTitle(line), line.quantity)).join(', ')
   return items && t('Taken back: {items}', { items })

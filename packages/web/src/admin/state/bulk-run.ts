@@ -1,7 +1,8 @@
 import { type ApiRequestError, catchApiError, isRetryableApiError } from '../../shared/api.ts'
 
 /** Whether the remaining requests would fail too, each perhaps only after a long wait. */
-const affectsAll = (error: ApiRequestError): boolean => isRetryableApiError(error) || [401, 403].includes(error.status)
+const affectsAll = (error: ApiRequestError): boolean =>
+  isRetryableApiError(error) || error.reason === 'PAYMENT_DOWN' || [401, 403].includes(error.status)
 
 /** Runs a request for each batch, and records the failures. After one that affects all, it sends no more. */
 export class BulkRun<Item> {
