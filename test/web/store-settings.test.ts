@@ -195,6 +195,35 @@ t.test('a logo is converted to a small PNG, and removing it can be undone', asyn
   await page.getByRole('img', { name: 'Your logo' }).waitFor()
 })
 
+t.test("the header's preview follows the branding settings, and looks like the storefront", async t => {
+  const previews = page.locator('.header-preview > div')
+  const readLook = (scope: Page | Locator) =>
+    scope.locator('.store-logo').evaluate(logo => {
+      const outline = logo.querySelector('svg')
+      return {
+        outline: outline && logo.ownerDocument.defaultView.getComputedStyle(outline).filter,
+        height: logo.clientHeight,
+        name: logo.parentElement.textContent,
+      }
+    })
+  const assertSameLook = async (preview: Locator, colorScheme: 'light' | 'dark') => {
+    const storefront = await openPage(t, browser, cluster.url, { colorScheme })
+    t.strictSame(await readLook(preview), await readLook(storefront))
+  }
+
+  await assertSameLook(previews.first(), 'light')
+  await assertSameLook(previews.last(), 'dark')
+
+  await page.getByRole('switch', { name: 'Show the store’s name' }).uncheck()
+  await page.getByLabel(/^Appearance/).selectOption('Dark')
+  await page.getByLabel(/^Product photos/).selectOption('Show them whole')
+  t.hasStrict(await readLook(previews), { outline: null, name: '' })
+
+  await save()
+  t.hasStrict(await read('/store'), { showsName: false, appearance: 'dark', photoFit: 'whole' })
+  await assertSameLook(previews, 'light')
+})
+
 t.test('the email account explains a wrong password, and keeps the saved one only for the same server', async t => {
   smtp.password = 'the-mail-password'
   await openSection('Email')
