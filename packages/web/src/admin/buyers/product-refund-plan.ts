@@ -16,7 +16,7 @@ import {
 import { isTestMode } from '../state/store-info.ts'
 
 /** Why staff have to decide on an order themselves. */
-export type ReviewReason =
+type ReviewReason =
   | 'disputed'
   | 'refundUnconfirmed'
   | 'refundFailed'
