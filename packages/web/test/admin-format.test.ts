@@ -6,6 +6,7 @@ import { explainBackupFailure, findBucketErrors } from '../src/admin/settings/ba
 import { detectProvider } from '../src/admin/settings/backups/providers.ts'
 import { explainMailError } from '../src/admin/settings/email/mail-errors.ts'
 import { allCountries, summarizeCountries } from '../src/admin/settings/shipping/countries.ts'
+import { clusterStatus } from '../src/admin/state/cluster-status.ts'
 import {
   formatCountdown,
   formatCurrency,
@@ -18,7 +19,7 @@ import {
   getCurrencySymbol,
   toShopDate,
 } from '../src/admin/state/format.ts'
-import { clusterStatus, shopTimeZone } from '../src/admin/state/shop-state.ts'
+import { shopTimeZone } from '../src/admin/state/time-zone.ts'
 import { listCountries } from '../src/admin/ui/addresses.ts'
 import { browserRegion, chosenCountry, formatStorePrice, storefrontInfo } from '../src/storefront/state/store-info.ts'
 import { openAdmin } from './fixtures/admin.ts'

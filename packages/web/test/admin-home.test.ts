@@ -5,15 +5,12 @@ import { shopHealth } from '../src/admin/frame/shop-health.ts'
 import { describeAlert } from '../src/admin/home/alert-wording.ts'
 import { listAttentionItems } from '../src/admin/home/attention-items.ts'
 import { listSetupSteps, loadSetupProgress } from '../src/admin/home/setup-steps.ts'
+import { clusterStatus } from '../src/admin/state/cluster-status.ts'
+import { indexByName, products } from '../src/admin/state/product-state.ts'
 import { buildHref, route, startRouter } from '../src/admin/state/router.ts'
-import {
-  clusterStatus,
-  externalUrl,
-  indexByName,
-  isConnected,
-  products,
-  shopInfo,
-} from '../src/admin/state/shop-state.ts'
+import { isConnected } from '../src/admin/state/shop-events.ts'
+import { shopInfo } from '../src/admin/state/shop-info.ts'
+import { externalUrl } from '../src/admin/state/shop-urls.ts'
 import { openAdmin } from './fixtures/admin.ts'
 import { mockApi } from './fixtures/api.ts'
 

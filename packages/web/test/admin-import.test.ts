@@ -13,8 +13,8 @@ import {
   rememberColumnRoles,
   setColumnRole,
 } from '../src/admin/import/upload.ts'
+import { indexByName, products } from '../src/admin/state/product-state.ts'
 import { navigate } from '../src/admin/state/router.ts'
-import { indexByName, products } from '../src/admin/state/shop-state.ts'
 import { currentToast } from '../src/admin/ui/toast-state.ts'
 import { mug, openAdmin } from './fixtures/admin.ts'
 import { createFailure, mockApi } from './fixtures/api.ts'

@@ -13,19 +13,9 @@ import {
   restoreSku,
   writeListing,
 } from '../src/admin/state/listing-state.ts'
-import {
-  acceptInvitation,
-  applyProductChanges,
-  indexByName,
-  isSignedOut,
-  loadShopInfo,
-  pendingInvitation,
-  pollOnHandStock,
-  products,
-  shopInfo,
-  signIn,
-  signOut,
-} from '../src/admin/state/shop-state.ts'
+import { applyProductChanges, indexByName, pollOnHandStock, products } from '../src/admin/state/product-state.ts'
+import { acceptInvitation, pendingInvitation, signIn, signOut } from '../src/admin/state/session.ts'
+import { isSignedOut, loadShopInfo, shopInfo } from '../src/admin/state/shop-info.ts'
 import { isTestMode, loadStoreInfo, productImages, storeInfo } from '../src/admin/state/store-info.ts'
 import { accessToken, saveAccessToken } from '../src/shared/storage.ts'
 import { mug, nowMs, openAdmin } from './fixtures/admin.ts'

@@ -1,7 +1,7 @@
 import './fixtures/browser-globals.ts'
 import t from 'tap'
 import { findTimeZone } from '../src/admin/frame/find-time-zone.ts'
-import { clusterStatus } from '../src/admin/state/shop-state.ts'
+import { clusterStatus } from '../src/admin/state/cluster-status.ts'
 import {
   checkLaunchTime,
   formatLaunchTime,

@@ -10,7 +10,8 @@ import { startSaleQueue } from './register/sale-queue.ts'
 import { adoptOutboxSale } from './register/sales.ts'
 import { resumeOutbox } from './state/outbox.ts'
 import { startRouter } from './state/router.ts'
-import { subscribeToShop } from './state/shop-state.ts'
+import { followOtherTabs } from './state/session.ts'
+import { subscribeToShop } from './state/shop-events.ts'
 import { watchStoreInfo } from './state/store-info.ts'
 import { restoreSavedLanguage } from './ui/language-select.tsx'
 import { handleKeyboardShortcut } from './ui/split-view.tsx'
@@ -23,6 +24,7 @@ startRouter()
 installFocusRecovery()
 keepFocusInView()
 installClickGuard()
+followOtherTabs()
 subscribeToShop()
 watchStoreInfo()
 watchDefaultView()

@@ -5,7 +5,7 @@ import { orderRoutes } from '../../../../apps/frontend/src/orders/routes/orders.
 import { paymentRoutes } from '../../../../apps/frontend/src/store/routes/payments.ts'
 import { cachedOrders } from '../../../../packages/web/src/admin/orders/order-cache.ts'
 import { registerMessage } from '../../../../packages/web/src/admin/register/cart.ts'
-import { clusterStatus } from '../../../../packages/web/src/admin/state/shop-state.ts'
+import { clusterStatus } from '../../../../packages/web/src/admin/state/cluster-status.ts'
 import { openAdmin } from '../../../../packages/web/test/fixtures/admin.ts'
 import { type Shop, timeZone } from './shop.ts'
 

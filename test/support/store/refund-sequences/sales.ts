@@ -12,7 +12,7 @@ import {
 import { sendQueuedSales } from '../../../../packages/web/src/admin/register/sale-queue.ts'
 import { queuedSales } from '../../../../packages/web/src/admin/register/sale-storage.ts'
 import { completeSale, payReservation } from '../../../../packages/web/src/admin/register/sales.ts'
-import { indexByName, products } from '../../../../packages/web/src/admin/state/shop-state.ts'
+import { indexByName, products } from '../../../../packages/web/src/admin/state/product-state.ts'
 import { syncServerClock } from '../../../../packages/web/src/shared/clock.ts'
 import type { Random } from '../../../simulation/random.ts'
 import { network } from './admin-connection.ts'

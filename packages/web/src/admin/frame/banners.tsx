@@ -1,6 +1,7 @@
 import { t } from '../../shared/i18n.ts'
 import { buildHref, route } from '../state/router.ts'
-import { isOwner, isSampleShop } from '../state/shop-state.ts'
+import { isSampleShop } from '../state/sample-products.ts'
+import { isOwner } from '../state/shop-info.ts'
 import { isTestMode } from '../state/store-info.ts'
 import { Notice } from '../ui/layout.tsx'
 import { ClockBanner } from './clock-banner.tsx'

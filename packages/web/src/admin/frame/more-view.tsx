@@ -1,6 +1,7 @@
 import { t } from '../../shared/i18n.ts'
 import { buildHref } from '../state/router.ts'
-import { baseUrl, shopInfo } from '../state/shop-state.ts'
+import { shopInfo } from '../state/shop-info.ts'
+import { baseUrl } from '../state/shop-urls.ts'
 import { Icon, type IconName } from '../ui/icon.tsx'
 import { Card, PageHeader } from '../ui/layout.tsx'
 import { AccountSettings } from './account.tsx'

@@ -1,7 +1,7 @@
 import { useEffect } from 'preact/hooks'
 import { requestWithRetry, startPolling } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
-import { isOwner, loadShopInfo, shopInfo } from '../state/shop-state.ts'
+import { isOwner, loadShopInfo, shopInfo } from '../state/shop-info.ts'
 import { Button } from '../ui/button.tsx'
 import { Form } from '../ui/form.tsx'
 

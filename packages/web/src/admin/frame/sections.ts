@@ -1,16 +1,10 @@
 /** Decides which sections the current user sees, and which of them opens first. */
 import { computed, effect, untracked } from '@preact/signals'
 import { t } from '../../shared/i18n.ts'
+import { areProductsLoaded } from '../state/product-state.ts'
 import { type AdminView, buildHref, defaultView, route } from '../state/router.ts'
-import {
-  areProductsLoaded,
-  canPlaceOrders,
-  isOwner,
-  isSampleShop,
-  isSignedIn,
-  shopInfo,
-  userCan,
-} from '../state/shop-state.ts'
+import { isSampleShop } from '../state/sample-products.ts'
+import { canPlaceOrders, isOwner, isSignedIn, shopInfo, userCan } from '../state/shop-info.ts'
 import type { IconName } from '../ui/icon.tsx'
 
 /** What a user needs to open each view. Public views need nothing. */

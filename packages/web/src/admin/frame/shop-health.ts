@@ -3,7 +3,8 @@ import { isPostgresBacked } from '@bazaar/contract/api/status'
 import { computed } from '@preact/signals'
 import { isServerUnresponsive } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
-import { clusterStatus, isConnected } from '../state/shop-state.ts'
+import { clusterStatus } from '../state/cluster-status.ts'
+import { isConnected } from '../state/shop-events.ts'
 
 /** What is wrong with the connection or the replicas right now. Both members are missing if nothing is. */
 interface ShopHealth {

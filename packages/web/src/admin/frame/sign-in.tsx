@@ -1,14 +1,8 @@
 import { ApiRequestError, sessionRevokedAt } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
 import { formatDateTime } from '../state/format.ts'
-import {
-  acceptInvitation,
-  isSignedOut,
-  type PendingInvitation,
-  pendingInvitation,
-  signIn,
-  signOut,
-} from '../state/shop-state.ts'
+import { acceptInvitation, type PendingInvitation, pendingInvitation, signIn, signOut } from '../state/session.ts'
+import { isSignedOut } from '../state/shop-info.ts'
 import { Button } from '../ui/button.tsx'
 import { TextField } from '../ui/fields.tsx'
 import { Form, type GetFormField } from '../ui/form.tsx'

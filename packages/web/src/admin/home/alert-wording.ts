@@ -4,7 +4,8 @@ import { dateLocale, t } from '../../shared/i18n.ts'
 import { describeRefundFailure } from '../orders/stripe-reasons.ts'
 import { formatCurrency, toShopDate } from '../state/format.ts'
 import { buildHref } from '../state/router.ts'
-import { isOwner, today } from '../state/shop-state.ts'
+import { isOwner } from '../state/shop-info.ts'
+import { today } from '../state/time-zone.ts'
 import type { IconName } from '../ui/icon.tsx'
 
 /** An alert as the admin shows it, in the user's language. */

@@ -3,8 +3,8 @@ import { t } from '../../shared/i18n.ts'
 import { canRefund } from '../orders/order-status.ts'
 import { getOutstandingRefund } from '../orders/refund-plan.ts'
 import { formatCurrency } from '../state/format.ts'
+import { getProductTitle } from '../state/product-state.ts'
 import { buildHref } from '../state/router.ts'
-import { getProductTitle } from '../state/shop-state.ts'
 import { type AlertWording, describeAlert, getAlertKey } from './alert-wording.ts'
 
 /** A row of "Needs attention". */

@@ -1,6 +1,6 @@
 import { t } from '../../shared/i18n.ts'
 import { buildHref } from '../state/router.ts'
-import { hasOnlySampleProducts } from '../state/shop-state.ts'
+import { hasOnlySampleProducts } from '../state/sample-products.ts'
 import { Icon } from '../ui/icon.tsx'
 import type { SetupStep } from './setup-steps.ts'
 import { TaskRow } from './task-row.tsx'

@@ -3,8 +3,9 @@ import { formatTaxNote } from '@bazaar/contract/store/tax-note'
 import { apiGet } from '../../shared/api.ts'
 import { language, t } from '../../shared/i18n.ts'
 import { formatDateTime } from '../state/format.ts'
+import { products } from '../state/product-state.ts'
 import { buildHref } from '../state/router.ts'
-import { products, remainingSampleProducts } from '../state/shop-state.ts'
+import { remainingSampleProducts } from '../state/sample-products.ts'
 
 /** How many of the newest orders are searched for a test order. */
 const recentOrdersLimit = 100

@@ -7,7 +7,8 @@ import { missingProducts } from '../orders/missing-products.ts'
 import { ordersAwaitingRefund } from '../orders/order-cache.ts'
 import { alerts, refreshAlerts } from '../state/alerts.ts'
 import { route } from '../state/router.ts'
-import { today, userCan } from '../state/shop-state.ts'
+import { userCan } from '../state/shop-info.ts'
+import { today } from '../state/time-zone.ts'
 import { type AttentionItem, type LostDispute, listAttentionItems } from './attention-items.ts'
 
 /** A lost dispute can't be resolved, so it leaves the list after this many days. */

@@ -1,6 +1,6 @@
 import { t } from '../../shared/i18n.ts'
 import { buildHref } from '../state/router.ts'
-import { canPlaceOrders, isOwner, isSignedIn } from '../state/shop-state.ts'
+import { canPlaceOrders, isOwner, isSignedIn } from '../state/shop-info.ts'
 import { Icon } from '../ui/icon.tsx'
 import { PageHeader } from '../ui/layout.tsx'
 import { NextSteps } from './setup-checklist.tsx'

@@ -1,6 +1,6 @@
 import type { ListingImage } from '@bazaar/contract'
 import { apiGet, catchApiError, isRetryableApiError } from '../../shared/api.ts'
-import { userCan } from '../state/shop-state.ts'
+import { userCan } from '../state/shop-info.ts'
 import { uploadThumbnail } from './image-api.ts'
 import { decodeImage } from './resize.ts'
 

@@ -6,7 +6,7 @@ import { t } from '../../shared/i18n.ts'
 import { createMissingThumbnails } from '../images/thumbnails.ts'
 import { getStockCorrections } from '../state/product-api.ts'
 import { buildHref, navigate, replaceRoute, route } from '../state/router.ts'
-import { remainingSampleProducts } from '../state/shop-state.ts'
+import { remainingSampleProducts } from '../state/sample-products.ts'
 import { showToast } from '../ui/toast-state.ts'
 import { adminImportTarget } from './import-target.ts'
 

@@ -1,7 +1,7 @@
 import type { OrderWithBuyer } from '@bazaar/contract'
 import { isAbandonedCart } from '@bazaar/contract/api/order-status'
 import { t } from '../../shared/i18n.ts'
-import { baseUrl, externalUrl } from '../state/shop-state.ts'
+import { baseUrl, externalUrl } from '../state/shop-urls.ts'
 import { CopyableText } from '../ui/copyable-text.tsx'
 import { type DialogState, OrderDialog } from './order-dialog.tsx'
 

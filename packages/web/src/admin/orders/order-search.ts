@@ -5,7 +5,7 @@ import { isDateOrTimestamp } from '@bazaar/contract/util/days'
 import { dayMs } from '../../shared/clock.ts'
 import { language, t } from '../../shared/i18n.ts'
 import { toShopDate } from '../state/format.ts'
-import { today } from '../state/shop-state.ts'
+import { today } from '../state/time-zone.ts'
 import { createSearchMatcher } from '../ui/search-matcher.ts'
 import { getLineTitle, isKnownAs } from './order-helpers.ts'
 

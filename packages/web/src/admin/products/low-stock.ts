@@ -3,7 +3,7 @@ import { toLocalDate } from '@bazaar/contract/util/days'
 import { estimateDaysOfStock, salesLookbackDays } from '@bazaar/products'
 import { apiGet } from '../../shared/api.ts'
 import { dayMs, serverNow } from '../../shared/clock.ts'
-import { shopTimeZone } from '../state/shop-state.ts'
+import { shopTimeZone } from '../state/time-zone.ts'
 import { lowStockDays } from './product-rows.tsx'
 import type { ProductGroup } from './store-order.ts'
 

@@ -3,7 +3,7 @@ import { useEffect, useState } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
 import { fetchReservedOrders } from '../orders/open-orders.ts'
 import { reloadOnChange } from '../state/changes.ts'
-import { userCan } from '../state/shop-state.ts'
+import { userCan } from '../state/shop-info.ts'
 
 const minReloadIntervalMs = 2000
 

@@ -1,5 +1,5 @@
 import { computed } from '@preact/signals'
-import { products } from '../state/shop-state.ts'
+import { products } from '../state/product-state.ts'
 import { listUnreservedLines, queuedSales } from './sale-storage.ts'
 
 /** By product name. A sale that the shop rejected counts until it's discarded, because its items were handed over. */

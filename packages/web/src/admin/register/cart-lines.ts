@@ -1,7 +1,7 @@
 import { sumLineItems } from '@bazaar/contract/api/money'
 import { t } from '../../shared/i18n.ts'
 import { formatInteger } from '../state/format.ts'
-import { getProductTitle, products } from '../state/shop-state.ts'
+import { getProductTitle, products } from '../state/product-state.ts'
 import { getAvailableUnits } from './available-stock.ts'
 import { getCartPrice, registerCart } from './cart.ts'
 import { maxQueuedSales } from './sale-queue.ts'

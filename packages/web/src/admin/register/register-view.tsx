@@ -5,15 +5,11 @@ import { useShowMore } from '../../shared/ui/components.tsx'
 import { SignInForm } from '../frame/sign-in.tsx'
 import { useUnavailableLabels } from '../products/unavailable-labels.ts'
 import { formatCurrency, formatInteger } from '../state/format.ts'
+import { areProductsLoaded, products } from '../state/product-state.ts'
 import { buildHref } from '../state/router.ts'
-import {
-  areProductsLoaded,
-  canPlaceOrders,
-  hasOnlySampleProducts,
-  isStockLive,
-  products,
-  userCan,
-} from '../state/shop-state.ts'
+import { hasOnlySampleProducts } from '../state/sample-products.ts'
+import { isStockLive } from '../state/shop-events.ts'
+import { canPlaceOrders, userCan } from '../state/shop-info.ts'
 import { storeInfo } from '../state/store-info.ts'
 import { useBarcodeScanner } from '../ui/barcode-scanner.ts'
 import { Button, ButtonLink } from '../ui/button.tsx'

@@ -1,6 +1,6 @@
 import type { Product } from '@bazaar/contract'
 import { useLayoutEffect, useState } from 'preact/hooks'
-import { areProductsLoaded, products } from '../state/shop-state.ts'
+import { areProductsLoaded, products } from '../state/product-state.ts'
 import { getAvailableUnits } from './available-stock.ts'
 import { endedSaleCount } from './cart.ts'
 

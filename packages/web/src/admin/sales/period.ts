@@ -1,6 +1,6 @@
 import { addDays } from '@bazaar/contract/util/days'
 import { dateLocale, t } from '../../shared/i18n.ts'
-import { today } from '../state/shop-state.ts'
+import { today } from '../state/time-zone.ts'
 import type { ReportDateRange } from './sales-report.ts'
 
 /** The time that a sales report covers. Its `id` is a date such as `2026-12-21`, its month or year, or `2026-Q4`. */

@@ -3,7 +3,8 @@ import { addDays } from '@bazaar/contract/util/days'
 import { useEffect, useMemo, useState } from 'preact/hooks'
 import { type ApiRequestError, catchApiError, requestWithRetry } from '../../shared/api.ts'
 import { historyRevision, reloadOnChange } from '../state/changes.ts'
-import { clusterStatus, latestFutureTimestampMs, loadClusterStatus, shopTimeZone, today } from '../state/shop-state.ts'
+import { clusterStatus, latestFutureTimestampMs, loadClusterStatus } from '../state/cluster-status.ts'
+import { shopTimeZone, today } from '../state/time-zone.ts'
 import { joinReports, type ReportDateRange } from './sales-report.ts'
 
 /** How often today's sales are reloaded while the shop keeps changing. */

@@ -4,7 +4,7 @@ import { signal } from '@preact/signals'
 import { apiPoll } from '../../shared/api.ts'
 import { getUnreturnedLines, type UnreturnedLine } from '../orders/order-helpers.ts'
 import { reloadOnChange } from '../state/changes.ts'
-import { userCan } from '../state/shop-state.ts'
+import { userCan } from '../state/shop-info.ts'
 
 const minReloadIntervalMs = 4000
 

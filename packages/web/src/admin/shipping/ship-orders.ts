@@ -6,7 +6,7 @@ import { computed } from '@preact/signals'
 import { t } from '../../shared/i18n.ts'
 import { ordersToShip, unpaidOrders } from '../orders/order-cache.ts'
 import { formatAdjustmentTitles } from '../orders/order-helpers.ts'
-import { shopInfo } from '../state/shop-state.ts'
+import { shopInfo } from '../state/shop-info.ts'
 import { hasParcel } from './parcel-contents.ts'
 
 /** The most orders that are listed, printed, or marked at once. More rows than this make the page sluggish. */

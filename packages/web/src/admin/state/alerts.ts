@@ -1,7 +1,7 @@
 import type { Alert } from '@bazaar/contract'
 import { computed, effect, signal } from '@preact/signals'
 import { ApiRequestError, requestOnce, startPolling } from '../../shared/api.ts'
-import { shopInfo } from './shop-state.ts'
+import { shopInfo } from './shop-info.ts'
 
 /** How soon a new problem appears. A screen that resolves one calls `refreshAlerts` instead of waiting. */
 const alertsPollIntervalMs = 10_000

@@ -1,7 +1,7 @@
 /** Tells the screens when the shop has changed, whoever changed it and on whichever server. */
 import { effect, signal } from '@preact/signals'
 import { ApiRequestError, delay, requestOnce, startPolling } from '../../shared/api.ts'
-import { isSignedIn } from './shop-state.ts'
+import { isSignedIn } from './shop-info.ts'
 
 /** How soon a tab notices a change. */
 const changePollIntervalMs = 4000

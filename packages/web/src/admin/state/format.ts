@@ -3,7 +3,8 @@ import { computed } from '@preact/signals'
 import { dayMs } from '../../shared/clock.ts'
 import { formatInteger, getCurrencyFormatter } from '../../shared/format.ts'
 import { dateLocale, t } from '../../shared/i18n.ts'
-import { shopInfo, shopTimeZone, today } from './shop-state.ts'
+import { shopInfo } from './shop-info.ts'
+import { shopTimeZone, today } from './time-zone.ts'
 
 export { formatCountdown, formatInteger } from '../../shared/format.ts'
 

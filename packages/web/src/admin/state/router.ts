@@ -1,6 +1,6 @@
 import { decodeOrKeep } from '@bazaar/contract/util/text'
 import { computed, signal } from '@preact/signals'
-import { consumeUrlCredentials } from './shop-state.ts'
+import { consumeUrlCredentials } from './session.ts'
 
 const adminViews = [
   'home',

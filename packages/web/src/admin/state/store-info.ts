@@ -4,7 +4,7 @@ import { computed, effect, signal, untracked } from '@preact/signals'
 import { apiGet, apiPoll, startPolling } from '../../shared/api.ts'
 import { reloadOnChange } from './changes.ts'
 import { listingsBySku, loadListings } from './listing-state.ts'
-import { shopInfo, userCan } from './shop-state.ts'
+import { shopInfo, userCan } from './shop-info.ts'
 
 /** How soon a tab notices that another tab changed the store's name, logo, or mode. */
 const storePollIntervalMs = 30_000

@@ -3,7 +3,7 @@
 import { dayMs, getTimeZoneName } from '@bazaar/contract/util/days'
 import { computed } from '@preact/signals'
 import { dateLocale, t } from '../../shared/i18n.ts'
-import { shopTimeZone } from '../state/shop-state.ts'
+import { shopTimeZone } from '../state/time-zone.ts'
 
 /** The value of a field that has only a part of a date and time. */
 export const incompleteTime = 'incomplete'

@@ -1,5 +1,5 @@
 import { normalizeForSearch } from '@bazaar/contract/api/product-name'
-import { products } from '../state/shop-state.ts'
+import { products } from '../state/product-state.ts'
 import { listCodeSpellings } from './barcodes.ts'
 
 /** Returns the name of the product with this barcode or SKU, if there is one. */

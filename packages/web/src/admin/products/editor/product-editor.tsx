@@ -11,8 +11,9 @@ import {
   loadUnknownSkus,
 } from '../../state/listing-state.ts'
 import { getEditorHref } from '../../state/product-api.ts'
+import { areProductsLoaded, pollOnHandStock, products } from '../../state/product-state.ts'
 import { buildHref, newProductId, replaceRoute, route } from '../../state/router.ts'
-import { areProductsLoaded, pollOnHandStock, products, shopInfo } from '../../state/shop-state.ts'
+import { shopInfo } from '../../state/shop-info.ts'
 import { isEuStore } from '../../state/store-info.ts'
 import { Button, ButtonLink } from '../../ui/button.tsx'
 import { getErrorMessages } from '../../ui/error-messages.ts'

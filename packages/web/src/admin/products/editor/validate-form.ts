@@ -10,7 +10,7 @@ import {
 import { t } from '../../../shared/i18n.ts'
 import { formatCurrency, formatInteger, getShopDecimals } from '../../state/format.ts'
 import { findKnownSku } from '../../state/listing-state.ts'
-import { getCommittedUnits, getProductTitle, products } from '../../state/shop-state.ts'
+import { getCommittedUnits, getProductTitle, products } from '../../state/product-state.ts'
 import { listCodeSpellings } from '../../ui/barcodes.ts'
 import { checkLaunchTime } from '../../ui/launch-time.ts'
 import { isParseError, parsePriceInput, parseQuantityInput } from '../../ui/number-input.ts'

@@ -1,7 +1,7 @@
 import { maxNameLength } from '@bazaar/contract/api/limits'
 import { t } from '../../../shared/i18n.ts'
 import { formatInteger } from '../../state/format.ts'
-import { getCommittedUnits, products } from '../../state/shop-state.ts'
+import { getCommittedUnits, products } from '../../state/product-state.ts'
 import { takeStockSnapshot } from '../../state/stock-corrections.ts'
 import { type EditorProps, getVariantProduct, getVariantStock } from './editor-state.ts'
 import { type ProductForm, updateVariant, type VariantForm } from './product-form.ts'

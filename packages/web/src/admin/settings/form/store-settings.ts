@@ -1,7 +1,7 @@
 import type { ApiPath, RouteData, StoreChange, StoreResponse } from '@bazaar/contract'
 import { signal } from '@preact/signals'
 import { ApiRequestError, apiPoll, requestOnce, requestWithRetry } from '../../../shared/api.ts'
-import { loadShopInfo } from '../../state/shop-state.ts'
+import { loadShopInfo } from '../../state/shop-info.ts'
 import { storeInfo } from '../../state/store-info.ts'
 
 /** How long a change that Stripe or the mail server must accept may take. Both get several slow requests. */

@@ -1,7 +1,7 @@
 import { apiGet } from '../../../shared/api.ts'
 import { t } from '../../../shared/i18n.ts'
 import { useAsyncData } from '../../../shared/ui/hooks.ts'
-import { getCommittedUnits, getProductTitle } from '../../state/shop-state.ts'
+import { getCommittedUnits, getProductTitle } from '../../state/product-state.ts'
 import { findShortProducts } from '../../state/short-counts.ts'
 import { Notice } from '../../ui/layout.tsx'
 

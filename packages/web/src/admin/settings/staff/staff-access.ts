@@ -2,7 +2,7 @@ import type { NewInvitation, NewToken, SessionList, TokenSummary } from '@bazaar
 import { signal } from '@preact/signals'
 import { ApiRequestError, apiPoll, isRetryableApiError, type RequestBody, requestOnce } from '../../../shared/api.ts'
 import { t } from '../../../shared/i18n.ts'
-import { baseUrl, externalUrl } from '../../state/shop-state.ts'
+import { baseUrl, externalUrl } from '../../state/shop-urls.ts'
 
 export const staffAccess = signal<{ tokens: readonly TokenSummary[]; sessions: SessionList } | null>(null)
 

@@ -3,7 +3,7 @@ import { maxTokenNameLength, tokenNamePattern } from '@bazaar/contract/api/limit
 import { useState } from 'preact/hooks'
 import { t } from '../../../shared/i18n.ts'
 import { QrCode } from '../../../shared/ui/qr-code.tsx'
-import { externalUrl } from '../../state/shop-state.ts'
+import { externalUrl } from '../../state/shop-urls.ts'
 import { Button } from '../../ui/button.tsx'
 import { CopyableText } from '../../ui/copyable-text.tsx'
 import { Dialog, DialogActions } from '../../ui/dialog.tsx'

@@ -1,7 +1,10 @@
 import type { ApiPath, Cluster, RouteData } from '@bazaar/contract'
 import { effect, signal } from '@preact/signals'
 import { getAuthHeaders, startPolling, toRelativeUrl } from '../../../shared/api.ts'
-import { clusterStatus, isConnected, products, shopInfo } from '../../state/shop-state.ts'
+import { clusterStatus } from '../../state/cluster-status.ts'
+import { products } from '../../state/product-state.ts'
+import { isConnected } from '../../state/shop-events.ts'
+import { shopInfo } from '../../state/shop-info.ts'
 import { isLoadTestRunning, loadTestTotals } from './load-test.ts'
 
 const statusIntervalMs = 200

@@ -1,7 +1,7 @@
 import type { Cluster } from '@bazaar/contract'
 import { remoteLeaderName } from '@bazaar/contract/api/status'
 import { t } from '../../../shared/i18n.ts'
-import { shopInfo } from '../../state/shop-state.ts'
+import { shopInfo } from '../../state/shop-info.ts'
 import { Button } from '../../ui/button.tsx'
 import { isFrontendReachable, processStates } from './cluster-monitor.ts'
 import { type ProcessControlAction, runProcessAction } from './fault-injection.ts'

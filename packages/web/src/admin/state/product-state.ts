@@ -1,0 +1,84 @@
+import type { CatalogChange, Product } from '@bazaar/contract'
+import { maxNamesPerRequest } from '@bazaar/contract/api/limits'
+import { signal } from '@preact/signals'
+import { apiGet, startPolling } from '../../shared/api.ts'
+
+export const products = signal<ReadonlyMap<string, Product>>(new Map())
+
+/** Until the products have loaded, an empty list doesn't mean that the shop is empty. */
+export const areProductsLoaded = signal(false)
+
+export async function loadProducts(): Promise<void> {
+  const { data } = await apiGet('/products')
+  products.value = indexByName(data)
+  areProductsLoaded.value = true
+}
+
+/** The minimum time between stock re-renders. Without it, ten open tabs would use half of a two-core machine. */
+const minRenderIntervalMs = 600
+
+const queuedChanges: CatalogChange[] = []
+let lastRenderAtMs = 0
+
+/** Applies a product change, throttled: changes within `minRenderIntervalMs` of the last render are batched. */
+export function queueProductChange(change: CatalogChange): void {
+  const isFlushScheduled = queuedChanges.length > 0
+  queuedChanges.push(change)
+  if (isFlushScheduled) return
+
+  const flush = () => {
+    lastRenderAtMs = performance.now()
+    applyProductChanges(queuedChanges.splice(0))
+  }
+
+  setTimeout(flush, Math.max(0, lastRenderAtMs + minRenderIntervalMs - performance.now()))
+}
+
+/** Merges changed products into `products`. A product without a price is inactive and is removed. */
+export function applyProductChanges(productChanges: readonly Partial<CatalogChange>[]): void {
+  const updated = new Map(products.value)
+  for (const { index: _, name, price, quantity, ...otherFields } of productChanges) {
+    if (name === undefined) continue
+    if (price === undefined || quantity === undefined) {
+      updated.delete(name)
+    } else {
+      updated.set(name, {
+        name,
+        price,
+        quantity,
+        onShelf: quantity + getCommittedUnits(updated.get(name)),
+        ...otherFields,
+      })
+      staleProductNames.add(name)
+    }
+  }
+
+  products.value = updated
+}
+
+export const indexByName = <Item extends { name: string }>(list: readonly Item[]): Map<string, Item> =>
+  new Map(list.map(item => [item.name, item]))
+
+export const getProductTitle = (name: string): string => products.value.get(name)?.title ?? name
+
+/** Returns the units that are on hand but already sold or reserved. Guests don't get this data, so they see 0. */
+export const getCommittedUnits = (product: Product | undefined): number =>
+  product?.onShelf === undefined ? 0 : product.onShelf - product.quantity
+
+/** The changed products that must be refetched, because change events don't include the stock on hand. */
+const staleProductNames = new Set<string>()
+
+/** Short enough that the numbers stay current for someone who is counting stock. */
+const stockPollIntervalMs = 1000
+
+/** Polls the stock on hand (`onShelf`) of products that have changed. Returns a function that stops the polling. */
+export const pollOnHandStock = (): (() => void) =>
+  startPolling(stockPollIntervalMs, async () => {
+    const names = [...staleProductNames].slice(0, maxNamesPerRequest)
+    if (names.length === 0) return
+
+    for (const name of names) staleProductNames.delete(name)
+    const query = names.map(name => `name=${encodeURIComponent(name)}`).join('&')
+    const { data } = await apiGet(`/products?${query}`)
+    products.value = indexByName([...products.value.values(), ...data])
+  })
