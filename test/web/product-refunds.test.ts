@@ -182,7 +182,12 @@ t.test('a run whose tab closes after any step pays and emails each order once wh
     await waitFor('the step', () => page.evaluate('window.isApplied'))
     await page.close()
 
-    const repeated = await openPreview(t, sku)
+    const repeated = await page.context().newPage()
+    await repeated.goto(`${store.url}/shop#token=${store.adminToken}`)
+    await repeated.getByRole('navigation').first().waitFor()
+    await repeated.evaluate(`location.hash = 'buyers/${sku}'`)
+    await click(repeated, 'Refund')
+    t.equal(await repeated.getByLabel('Message to the buyers').inputValue(), news)
     await confirm(repeated)
     await readResult(repeated)
     await repeated.close()

@@ -1,5 +1,6 @@
 import { useEffect, useState } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
+import { persistedSignal, safeLocalStorage } from '../../shared/storage.ts'
 import { useAction } from '../../shared/ui/hooks.ts'
 import { MessageComposer, useMessageDraft } from '../orders/message-composer.tsx'
 import { sendMessage } from '../orders/messages.ts'
@@ -19,6 +20,9 @@ import { listOrderNumbers, type ProductOrder, selectByStatus, sumPlannedRefunds 
 import { type ProductRefundOutcome, RefundResult } from './refund-result.tsx'
 import { refundProduct } from './refund-run.ts'
 
+/** A repeated run starts with the same message, because an order would get a retyped one again if it differed. */
+const lastMessage = persistedSignal('refund-message', { skus: '', text: '' }, safeLocalStorage)
+
 interface ProductRefundDialogProps {
   product: ProductGroup
   /** The chosen variants. */
@@ -31,7 +35,8 @@ interface ProductRefundDialogProps {
 export function ProductRefundDialog({ product, skus, rows, onClose }: ProductRefundDialogProps) {
   const ready = selectByStatus(rows, 'ready')
   const recipients = listOrderNumbers(rows.filter(({ plan }) => plan.status !== 'unpaid'))
-  const message = useMessageDraft(recipients)
+  const last = lastMessage.peek()
+  const message = useMessageDraft(recipients, last.skus === skus.join('\n') ? last.text : '')
   const [wantsDraft, setWantsDraft] = useState(true)
   const offersDraft = canMakeDraft(product, skus)
 
@@ -45,10 +50,11 @@ export function ProductRefundDialog({ product, skus, rows, onClose }: ProductRef
   const start = async () => {
     const controller = new AbortController()
     setStopper(controller)
+    lastMessage.value = { skus: skus.join('\n'), text: message.text }
     if (offersDraft && wantsDraft) await makeDraft(product)
 
     // A repeated run leaves out the orders that are already refunded, so all messages are queued before any refund.
-    const sendsMessage = message.text !== '' && !controller.signal.aborted
+    const sendsMessage = message.canSend && !controller.signal.aborted
     const sentMessage = sendsMessage ? await sendMessage(message.text, recipients) : null
 
     const result = await refundProduct(ready, { skus, signal: controller.signal, onProgress: setDoneCount })
@@ -79,7 +85,6 @@ export function ProductRefundDialog({ product, skus, rows, onClose }: ProductRef
   }
 
   const amount = formatCurrency(sumPlannedRefunds(ready))
-  const isDisabled = ready.length === 0 || (message.text !== '' && !message.canSend)
 
   return (
     <Dialog key="preview" isWide title={title} onClose={onClose}>
@@ -105,7 +110,7 @@ export function ProductRefundDialog({ product, skus, rows, onClose }: ProductRef
         <DialogActions onCancel={onClose}>
           <Button
             variant="primary"
-            disabled={isDisabled}
+            disabled={ready.length === 0}
             onClick={() => run(start)}
             label={t('Refund {amount}', { amount })}
           />

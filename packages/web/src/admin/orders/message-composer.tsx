@@ -42,8 +42,8 @@ export interface MessageDraft extends MessageResult {
 }
 
 /** Holds a message while it's written, and keeps its preview and recipients up to date. */
-export function useMessageDraft(orderNumbers: readonly number[]): MessageDraft {
-  const [input, setInput] = useState('')
+export function useMessageDraft(orderNumbers: readonly number[], initialText = ''): MessageDraft {
+  const [input, setInput] = useState(initialText)
   const [result, setResult] = useState<MessageResult>({ skipped: [] })
   const [error, setError] = useState<ApiRequestError | null>(null)
 
