@@ -1,8 +1,9 @@
 import { once } from 'node:events'
 import { closeSync, mkdirSync, openSync, readFileSync, statSync, symlinkSync, writeFileSync, writeSync } from 'node:fs'
 import { createServer } from 'node:http'
+import { BazaarClient, Requester } from '@bazaar/client'
 import { getOrCreateAdminToken, maxLogFileBytes } from '@bazaar/cluster'
-import { BazaarError, ConnectionError } from '@bazaar/contract'
+import { BazaarError, ConnectionError, formatRetryAdvice } from '@bazaar/contract'
 import { readReplaceableJsonFile } from '@bazaar/data-directory'
 import t from 'tap'
 import { createTempDirectory } from '../../../test/support/temp-directory.ts'
@@ -10,6 +11,7 @@ import { describeFailedUpgrade } from '../src/commands/upgrade.ts'
 import { runProductImport } from '../src/products/import-products.ts'
 import { createImportTarget } from '../src/products/import-target.ts'
 import { rotateDetachedLog } from '../src/startup/detach.ts'
+import { formatErrorForTerminal } from '../src/terminal/command.ts'
 
 t.test('a failed upgrade says that the shop is open only if it is', async t => {
   const responses = [
@@ -27,6 +29,22 @@ t.test('a failed upgrade says that the shop is open only if it is', async t => {
   t.match(await describeFailedUpgrade(url), /isn't taking orders \(no catalog is ready\)/)
   await once(server.close(), 'close')
   t.match(await describeFailedUpgrade(url), /isn't taking orders \(it doesn't respond\)/)
+})
+
+t.test("a command's unconfirmed change names its cause, and no header to retry with", async t => {
+  const server = createServer((request, response) => {
+    const advice = formatRetryAdvice(String(request.headers['idempotency-key']), { isOrder: false })
+    const error = new BazaarError('OVERLOADED', `the disk is full; ${advice}`)
+    response.writeHead(503, { 'retry-after': '3600' }).end(JSON.stringify(error.toBody()))
+  })
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  const client = new BazaarClient(`http://127.0.0.1:${server.address().port}`, { timeoutMs: 60_000 })
+  t.teardown(() => client.close().then(() => server.close()))
+
+  t.equal(
+    await client.setClock({ timeZone: 'UTC' }).catch(formatErrorForTerminal),
+    'the disk is full (the change may have happened, or still may)',
+  )
 })
 
 t.test('up.log is rotated once it is full, while the shop has it open', async t => {
@@ -88,18 +106,24 @@ t.test('an import changes only what its flags allow, and fails if a row is skipp
 
   const importRows = async (rows: string, flags: object) => {
     const writes: string[] = []
-    const requester = {
-      get: async (path: string) => pages[path] ?? { data: [], next: null },
+    const requester = Object.assign(new Requester('http://127.0.0.1'), {
       async call(method: string, path: string, body = '') {
+        if (method === 'GET') return { body: pages[path] ?? { data: [], next: null } }
+
         writes.push(`${method} ${path} ${body}`.trim())
         return { body: { data: [] } }
       },
-    }
+    })
 
     const path = `${dataDirectory}/products.csv`
     writeFileSync(path, `Name,Price,Quantity\n${rows}`)
     await runProductImport(
-      { requester, dataDirectory, status: { url: 'http://127.0.0.1', processes: [] } },
+      {
+        client: new BazaarClient(requester),
+        requester,
+        dataDirectory,
+        status: { url: 'http://127.0.0.1', processes: [] },
+      },
       path,
       flags,
     )

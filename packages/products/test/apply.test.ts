@@ -1,3 +1,4 @@
+import { formatRetryAdvice } from '@bazaar/contract'
 import t from 'tap'
 import { assertShape } from '../../../test/support/assert-shape.ts'
 import { hashImageUrl } from '../src/apply/image-sources.ts'
@@ -173,6 +174,15 @@ t.test('only unprocessed items are sent again, and each rejection names its own 
     requests.map(({ body }) => body),
     [changes.slice(0, 300), [changes[1], changes[3]], changes.slice(300)],
   )
+})
+
+t.test('an item that stays overloaded names the cause, and no header to retry with', async t => {
+  t.intercept(globalThis, 'setTimeout', { value: (callback: () => void) => setImmediate(callback) })
+  const message = `the disk is full; free up space; ${formatRetryAdvice('key-1', { isOrder: false })}`
+  const { target } = createTarget(() => ({ data: [{ error: { code: 503, reason: 'OVERLOADED', message } }] }))
+
+  const { rejections } = await applyImport({ ...emptyPlan, changes: [{ name: 'Mug', price: 1 }] }, target, options)
+  t.strictSame(rejections, ['"Mug": the disk is full; free up space; check whether it was saved'])
 })
 
 t.test('listings are saved 100 at a time, and the progress counts those that are done', async t => {

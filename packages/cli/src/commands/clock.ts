@@ -23,9 +23,8 @@ export const clockCommand = defineCommand({
     rejectConflictingOptions('today', ['timeZone'], args)
 
     await withShopConnection(args.data, async shop => {
-      if (timeZone !== undefined || today !== undefined) {
-        await shop.requester.call('PUT', '/clock', JSON.stringify({ timeZone, today }), { isRepeatable: true })
-      }
+      if (timeZone !== undefined) await shop.client.setClock({ timeZone })
+      if (today !== undefined) await shop.client.setClock({ today })
 
       const zone = await fetchShopTimeZone(shop)
       const { replicas } = await shop.client.getCluster()

@@ -131,9 +131,8 @@ async function addWebhook(
   if (!allowUnsafeUrl) await assertPublicHttpsUrl(url)
 
   const id = randomUUID()
-  await withShopConnection(dataDirectory, async ({ requester }) => {
-    const headers = { accept: 'application/json' }
-    const { next: currentPosition } = await requester.get<{ next: number }>('/events?orders', { headers })
+  await withShopConnection(dataDirectory, async ({ client }) => {
+    const { next: currentPosition } = await client.listOrderEvents()
 
     await updateLocalWebhooks(dataDirectory, ({ webhooks }) => {
       if (webhooks.some(webhook => hasUrl(webhook, url))) {

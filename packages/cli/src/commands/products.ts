@@ -12,6 +12,7 @@ import { fetchAllListings, fetchAllProducts } from '../products/catalog.ts'
 import { runProductImport } from '../products/import-products.ts'
 import { columnOption } from '../products/product-file.ts'
 import { fetchShopTimeZone, type ShopConnection, withShopConnection } from '../shop/shop-connection.ts'
+import { fetchShopInfo } from '../shop/shop-summary.ts'
 import { booleanOption, CommandLineError, defineCommand, stringOption } from '../terminal/command.ts'
 import { alignLeft, formatTextTable } from '../terminal/format.ts'
 import {
@@ -95,7 +96,7 @@ export const productsCommand = defineCommand({
 })
 
 async function exportProducts(shop: ShopConnection, target: ExportTarget): Promise<string> {
-  const { data: shopInfo } = await shop.requester.get<{ data: { address?: string } }>('/page/shop')
+  const shopInfo = await fetchShopInfo(shop.requester)
   const shopUrl = shopInfo.address ?? shop.status.url
   const [products, listings] = await Promise.all([fetchAllProducts(shop), fetchAllListings(shop)])
   return exportProductsCsv(products, target, undefined, { listings: selectExportedListings(listings), shopUrl })

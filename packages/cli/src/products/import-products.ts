@@ -18,6 +18,7 @@ import {
   reuseImportedImages,
 } from '@bazaar/products/apply'
 import type { ShopConnection } from '../shop/shop-connection.ts'
+import { fetchShopInfo } from '../shop/shop-summary.ts'
 import { CommandLineError, exitCodes } from '../terminal/command.ts'
 import { promptUser } from '../terminal/prompt.ts'
 import { fetchAllListings, fetchAllProducts, fetchArchivedProducts } from './catalog.ts'
@@ -78,7 +79,7 @@ export async function runProductImport(shop: ShopConnection, path: string, flags
 }
 
 async function previewImport(shop: ShopConnection, path: string, flags: ImportFlags): Promise<PreparedImport> {
-  const { data: shopInfo } = await shop.requester.get<{ data: { currency: string } }>('/page/shop')
+  const shopInfo = await fetchShopInfo(shop.requester)
   const file = await readProductFile(path, {
     overrides: parseColumnOptions(flags.column),
     savedMappings: await loadColumnMappings(shop.dataDirectory),

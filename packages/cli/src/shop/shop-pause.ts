@@ -1,4 +1,3 @@
-import type { FrontendStatus } from '@bazaar/contract'
 import { readLocalWebhooks, readSavedLocation, unconfirmedLocation } from '@bazaar/data-directory'
 import { withShopConnection } from './shop-connection.ts'
 
@@ -22,11 +21,11 @@ export async function findShopPause(dataDirectory: string): Promise<ShopPause | 
 async function fetchShopPause(dataDirectory: string): Promise<ShopPause | null> {
   let pause: ShopPause | null = null
 
-  await withShopConnection(dataDirectory, async ({ requester }) => {
+  await withShopConnection(dataDirectory, async ({ client }) => {
     const options = { timeoutMs: queryTimeoutMs }
-    const store = await requester.get<{ data: { state: string } }>('/store', options)
-    const cluster = await requester.get<{ data: { frontend: FrontendStatus } }>('/cluster', options)
-    if (cluster.data.frontend.isPaused) pause = { isRunning: true, hasStore: store.data.state !== 'none' }
+    const store = await client.getStore(options)
+    const { frontend } = await client.getCluster(options)
+    if (frontend.isPaused) pause = { isRunning: true, hasStore: store.state !== 'none' }
   })
 
   return pause
@@ -45,6 +44,7 @@ export function describeShopPause(pause: ShopPause): string {
   )
 }
 
+/** The client's `updateStore` gives up after a lost response, but confirming twice is harmless. */
 export function confirmShop(dataDirectory: string): Promise<void> {
   return withShopConnection(dataDirectory, async ({ requester }) => {
     await requester.call('PUT', '/store', JSON.stringify({ oldIsGone: true }), { isRepeatable: true })

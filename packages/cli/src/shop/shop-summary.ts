@@ -1,5 +1,5 @@
-import { Requester } from '@bazaar/client'
-import { shellQuote } from '@bazaar/contract'
+import { Requester, type RequestOptions } from '@bazaar/client'
+import { type RouteResponse, type ShopInfo, shellQuote } from '@bazaar/contract'
 import { localFilePath } from '@bazaar/data-directory'
 
 /** What a running shop says about itself. Its files can't tell, because another server may have changed the shop. */
@@ -11,22 +11,20 @@ export interface ShopSummary {
   isPaused?: true
 }
 
-/** The response to `GET /page/shop`. A frontend of an older release sends only the first two members. */
-interface ShopInfo {
-  hasStore: boolean
-  ordersNeedToken: boolean
-  isLoaded?: boolean
-  isPaused?: boolean
+/** An older release leaves out newer members, such as `isLoaded` and `isPaused`. */
+export async function fetchShopInfo(requester: Requester, options?: RequestOptions): Promise<ShopInfo> {
+  const { data } = await requester.get<RouteResponse<'GET', '/page/shop'>>('/page/shop', options)
+  return data
 }
 
 /** Returns null if the frontend doesn't respond in time, or hasn't loaded the shop's records yet. */
 export async function fetchShopSummary(url: string, timeoutMs: number): Promise<ShopSummary | null> {
   const requester = new Requester(url, 1)
-  const response = await requester.get<{ data: ShopInfo }>('/page/shop', { timeoutMs }).catch(() => null)
+  const info = await fetchShopInfo(requester, { timeoutMs }).catch(() => null)
   await requester.close()
-  if (response === null || response.data.isLoaded === false) return null
+  if (info === null || info.isLoaded === false) return null
 
-  const { hasStore, ordersNeedToken, isPaused } = response.data
+  const { hasStore, ordersNeedToken, isPaused } = info
   return { hasStore, orders: ordersNeedToken ? 'token' : 'open', ...(isPaused && { isPaused }) }
 }
 

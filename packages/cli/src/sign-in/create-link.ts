@@ -5,6 +5,7 @@ import { type Requester, RetryingRequester } from '@bazaar/client'
 import { ClusterError, connectCluster, formatShopCommand, getServiceName, type SupervisorStatus } from '@bazaar/cluster'
 import { BazaarError } from '@bazaar/contract'
 import { socketPath } from '@bazaar/data-directory'
+import { fetchShopInfo } from '../shop/shop-summary.ts'
 import { formatErrorForTerminal } from '../terminal/command.ts'
 import { enterDataDirectory } from '../terminal/options.ts'
 import { buildSignInLink, introduceSignInLink, linkLifetimeMinutes, type SignInLink } from './link-text.ts'
@@ -47,7 +48,7 @@ export async function createLocalSignInLink(
   const status = await connectCluster(enterDataDirectory(dataPath)).status()
   const request = { validFor: validForSeconds, isRoutine, includesProjector }
   const { code, projectorCode } = await requestLocalCodes(status, request)
-  const { publicUrl, address } = await withRequester(status.url, undefined, shop => fetchShopUrls(shop, ''))
+  const { publicUrl, address } = await withRequester(status.url, undefined, fetchShopInfo)
   const needsCertificateUrl = publicUrl === undefined && status.url.startsWith('https:')
 
   const link = buildSignInLink(code, {
@@ -68,12 +69,9 @@ export async function createLocalSignInLink(
 
 /** Creates a link through the public API. `url` may have a path, but doesn't end with a slash. */
 export function createRemoteSignInLink(url: string, ownerToken: string): Promise<SignInLink> {
-  const { origin } = new URL(url)
-  const basePath = url.slice(origin.length)
-
-  return withRequester(origin, ownerToken, async shop => {
-    const { code } = await requestCodes(shop, `${basePath}/invitations`, { validFor: linkLifetimeMinutes * 60 })
-    const { publicUrl } = await fetchShopUrls(shop, basePath)
+  return withRequester(url, ownerToken, async shop => {
+    const { code } = await requestCodes(shop, '/invitations', { validFor: linkLifetimeMinutes * 60 })
+    const { publicUrl } = await fetchShopInfo(shop)
     return buildSignInLink(code, { url, publicUrl })
   })
 }
@@ -109,13 +107,6 @@ async function requestLocalCodes(status: SupervisorStatus, body: object): Promis
 async function requestCodes(requester: Requester, path: string, body: object): Promise<SignInCodes> {
   const response = await requester.call('POST', path, JSON.stringify(body), { isRepeatable: true })
   return (response.body as { data: SignInCodes }).data
-}
-
-type ShopUrls = { publicUrl?: string; address?: string }
-
-async function fetchShopUrls(requester: Requester, basePath: string): Promise<ShopUrls> {
-  const { data } = await requester.get<{ data: ShopUrls }>(`${basePath}/page/shop`)
-  return data
 }
 
 async function withRequester<Result>(

@@ -1,4 +1,4 @@
-import { FrontendClient, getNetworkUrls, Requester } from '@bazaar/client'
+import { FrontendClient, getNetworkUrls } from '@bazaar/client'
 import { type Cluster, type ClusterSettings, formatShopCommand } from '@bazaar/cluster'
 import { maxGracePeriodSeconds, pollUntil } from '@bazaar/contract'
 import { describePause, fetchShopSummary, formatCurl, formatTokenExpression } from '../shop/shop-summary.ts'
@@ -122,18 +122,14 @@ async function printOwnerLink(label: string, { data: dataDirectory }: Cluster): 
 
 async function fetchFirstProductName({ url, adminToken }: Cluster): Promise<string | undefined> {
   const frontend = new FrontendClient(url, 1)
-  const headers = { authorization: `Bearer ${adminToken}` }
-  const page = await frontend.listProducts({ limit: 1 }, { headers }).finally(() => frontend.close())
-  const [product] = page.data
-  return product?.name
+  const page = await frontend.listProducts({ limit: 1 }, { token: adminToken }).finally(() => frontend.close())
+  return page.data[0]?.name
 }
 
 /** Creates a one-time sign-in code for the projector view, which the API calls `wall`. */
 async function createProjectorCode({ url, adminToken }: Cluster): Promise<string> {
-  const requester = new Requester(url, 1)
-  const headers = { authorization: `Bearer ${adminToken}` }
-  const body = JSON.stringify({ validFor: maxGracePeriodSeconds, wall: true })
-  const response = await requester.call('POST', '/invitations', body, { headers }).finally(() => requester.close())
-
-  return (response.body as { data: { code: string } }).data.code
+  const frontend = new FrontendClient(url, 1)
+  const invitation = { validFor: maxGracePeriodSeconds, wall: true }
+  const { code } = await frontend.createInvitation(invitation, { token: adminToken }).finally(() => frontend.close())
+  return code
 }

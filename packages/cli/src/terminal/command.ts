@@ -1,5 +1,13 @@
 import { type ParseArgsOptionsConfig, parseArgs } from 'node:util'
-import { parseSettings, redactUrl, type Setting, type SettingValues, toEnvVarName, toFlagName } from '@bazaar/contract'
+import {
+  parseSettings,
+  redactUrl,
+  removeRetryAdvice,
+  type Setting,
+  type SettingValues,
+  toEnvVarName,
+  toFlagName,
+} from '@bazaar/contract'
 import { formatHelpSections, type OptionGroups } from './help-table.ts'
 import { suggestName } from './suggestion.ts'
 
@@ -12,7 +20,7 @@ export class CommandLineError extends Error {
 
 /** Returns an error's message with control characters escaped, so a server's response can't manipulate the terminal. */
 export function formatErrorForTerminal(error: unknown): string {
-  const text = (error instanceof Error && error.message) || String(error)
+  const text = removeRetryAdvice((error instanceof Error && error.message) || String(error))
   return text.replace(/[^\P{Cc}\n\t]/gu, character => `\\x${character.charCodeAt(0).toString(16).padStart(2, '0')}`)
 }
 

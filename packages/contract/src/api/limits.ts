@@ -38,6 +38,9 @@ export const maxChangesPerPage = 1000
 
 export const maxOrdersPerPage = 1000
 
+/** Pages of products aren't cached, so they must be small. */
+export const maxProductsPerPage = 1000
+
 export const maxReasonLength = 200
 
 /** The longest search text. It fits a name together with an email address. */

@@ -1,3 +1,4 @@
+import { maxOrdersPerPage } from '@bazaar/contract/api/limits'
 import { signal } from '@preact/signals'
 import { apiGetAll, catchApiError, delay, generateIdempotencyKey, requestWithRetry } from '../../../shared/api.ts'
 import { loadTestKeyPrefix } from '../../orders/order-helpers.ts'
@@ -101,7 +102,7 @@ async function verifyPendingOrders(): Promise<void> {
   const expected = [...unverifiedKeys]
   if (expected.length === 0) return
 
-  const storedOrders = await apiGetAll('/orders?limit=1000', Math.min(...unverifiedKeys.keys()) - 1)
+  const storedOrders = await apiGetAll(`/orders?limit=${maxOrdersPerPage}`, Math.min(...unverifiedKeys.keys()) - 1)
   const storedKeys = new Map(storedOrders.map(({ number, key }) => [number, key]))
   for (const [number, key] of expected) {
     unverifiedKeys.delete(number)
