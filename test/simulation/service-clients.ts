@@ -21,7 +21,9 @@ interface RequestOptions {
   readonly timeoutMs?: number | undefined
 }
 
-/** A call channel closes a silent connection before a longer timeout. Here, other calls' responses don't prevent that. */
+/**
+ * A call channel closes a silent connection before a longer timeout. Here, other calls' responses don't prevent that.
+ */
 const getChannelTimeoutMs = (options?: RequestOptions): number =>
   Math.min(options?.timeoutMs ?? requestTimeoutMs, deadConnectionMs)
 

@@ -12,7 +12,8 @@ const read = async (path: string) => (await get(path, ownerHeaders)).json()
 const listNumbers = async (query: string) =>
   (await read(`/orders?${query}`)).data?.map(({ number }: { number: number }) => number)
 
-// Both orders are placed at 22:30:07.050 UTC on June 30, 2026. The first is refunded, and the second waits to be packed.
+// Both orders are placed at 22:30:07.050 UTC on June 30, 2026. The first is refunded, and the second waits to be
+// packed.
 await post('/orders', { lines: [{ name: 'Tux', quantity: 1 }], reference: 'WEB-8812' }, ownerHeaders)
 await patch('/orders/1', { refunded: 5 }, ownerHeaders)
 await post('/orders', { lines: [{ name: 'Tux', quantity: 1 }], packed: false }, ownerHeaders)

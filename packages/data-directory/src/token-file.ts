@@ -139,7 +139,7 @@ export function undoTokenChange(dataDir: string, secret: string, previous?: Stor
   })
 }
 
-/** Replaces the working copy with what `merge` makes of it. That doesn't count as a change. */
+/** Replaces this server's `tokens.json` with what `merge` makes of it. That doesn't count as a change. */
 export function replaceTokens(
   dataDir: string,
   merge: (tokens: readonly StoredToken[], changes: readonly TokenChange[]) => StoredToken[],

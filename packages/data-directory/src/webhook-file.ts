@@ -57,7 +57,7 @@ interface WebhookState {
   isSharingDelayed: boolean
 }
 
-/** This server's working copy of the webhooks. The frontend merges it with the shop's records. */
+/** The working copy is this server's `hooks.json`. Commands edit it, and the frontend merges it with the records. */
 export interface LocalWebhooks extends WebhookState {
   webhooks: StoredWebhook[]
 }

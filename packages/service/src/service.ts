@@ -76,7 +76,8 @@ export function buildService(options: ServiceOptions): Service {
 
   const log = createLogger(name)
   const service = fastify({
-    // Fastify's request logging is off, because it costs a sixth of a read request's CPU time even when nothing is logged.
+    // Fastify's request logging is off, because it costs a sixth of a read request's CPU time even when nothing is
+    // logged.
     logController: new LogController({ disableRequestLogging: true }),
     childLoggerFactory: () => log,
     bodyLimit: maxBodyBytes,

@@ -1,4 +1,4 @@
-/** Remembers when each ongoing problem was first seen by this server. An alert's `since` resets with the frontend. */
+/** A problem's onset is the time when this server first saw it. It's an alert's `since`, and a restart resets it. */
 export class Onsets {
   #times = new Map<string, number>()
 

@@ -17,7 +17,10 @@ const maxTombstones = maxTokens
 /** Keeps a log entry with tokens under about 50 KB. */
 const maxWritesPerEntry = 50
 
-/** Keeps `tokens.json` in step with the records. */
+/**
+ * Keeps the working copy in step with the records. The working copy is this server's `tokens.json`, which can be read
+ * and changed even while the records are unavailable.
+ */
 export class TokenSync {
   readonly #shared: SharedState
   readonly #dataDirectory: string

@@ -16,7 +16,9 @@ import type { Query } from './query.ts'
 
 /** Listings, which group SKUs into the online store's product pages. */
 export abstract class ListingMethods extends MethodGroup {
-  /** `GET /listings`: the listings by ID, with drafts if the token has `stock`. `name` selects the listing of one SKU. */
+  /**
+   * `GET /listings`: the listings by ID, with drafts if the token has `stock`. `name` selects the listing of one SKU.
+   */
   listListings(query: Query<ListingQuery> = {}, options?: CallOptions): PagedList<ListingPage> {
     return paginate<ListingPage>((after = query.after) =>
       this.apiCaller.get('/listings', options, { query: { ...query, after } }),

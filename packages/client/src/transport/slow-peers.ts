@@ -40,7 +40,9 @@ export interface PollOptions extends StatusOptions {
   minDelayMs?: number
 }
 
-/** Like `sleep`, but doesn't count the time in which this process wasn't running. Its peers may not have been either. */
+/**
+ * Like `sleep`, but doesn't count the time in which this process wasn't running. Its peers may not have been either.
+ */
 export async function sleepWhileRunning(clock: Clock, delayMs: number, signal?: AbortSignal): Promise<void> {
   for (let remainingMs = delayMs; remainingMs > 0 && !signal?.aborted; remainingMs -= runningStepMs) {
     await sleep(clock, Math.min(remainingMs, runningStepMs), signal)

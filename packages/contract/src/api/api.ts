@@ -395,7 +395,20 @@ export type OrderCounts = Static<typeof OrderCounts>
 /** How many units of a product each customer may buy; null for no limit. */
 export const PerCustomer = nullable(Quantity)
 
-/** The fields of a product update. Omit a field to keep it. */
+/**
+ * The fields of a product update. Omit a field to keep it.
+ *
+ * A SKU's fields are in the order log, so a new one needs a log format, unlike a field of a listing. They are optional,
+ * so the type checker won't find the places that copy them. To add one, follow `perCustomer`:
+ * 1. Add it here, to `Product`, and to `ProductLogEvent` in `packages/contract/src/log/log-entry.ts`. That file also
+ *    decides which format an entry needs.
+ * 2. Add it to `pickProductFields` in `apps/order/src/domain/commands/requests.ts`, which recognizes a retry, and keep
+ *    it in `apps/order/src/domain/state/stock-table.ts`, whose products update the frontend's cache.
+ * 3. Store it in `apps/catalog/src/product-store.ts`, and return it from `catalog-product.ts` in that directory.
+ * 4. For the editor, start in `packages/web/src/admin/products/editor/product-form.ts`, for product files in
+ *    `packages/products/src/model/types.ts`, and for the storefront in
+ *    `apps/frontend/src/store/listings/catalog-mirror.ts`.
+ */
 const productUpdateFields = {
   price: optional(Price, 'The unit price. A new product needs one.'),
   title: optional(nullable(Name), 'The display name. Null removes it.'),

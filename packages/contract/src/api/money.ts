@@ -99,7 +99,9 @@ export function sumIssuedRefunds({ refunded = 0, payment }: Pick<RefundableOrder
   return Math.max(refunded, sumAmounts([sumStripeRefunds({ refunded, payment }), refundedOutside, pendingRefunds]))
 }
 
-/** The refunds that have succeeded at Stripe. Until Stripe is read, that is all that isn't known to be paid otherwise. */
+/**
+ * The refunds that have succeeded at Stripe. Until Stripe is read, that is all that isn't known to be paid otherwise.
+ */
 export function sumStripeRefunds({ refunded = 0, payment }: Pick<RefundableOrder, 'refunded' | 'payment'>): number {
   return payment?.refunded ?? Math.max(0, sumAmounts([refunded, -(payment?.refundedOutside ?? 0)]))
 }

@@ -3,7 +3,9 @@
 export const euCountries: readonly string[] =
   'AT BE BG CY CZ DE DK EE ES FI FR GR HR HU IE IT LT LU LV MT NL PL PT RO SE SI SK'.split(' ')
 
-/** Stripe doesn't collect shipping addresses in these regions (https://docs.stripe.com/api/checkout/sessions/create). */
+/**
+ * Stripe doesn't collect shipping addresses in these regions (https://docs.stripe.com/api/checkout/sessions/create).
+ */
 const unsupportedByStripe = new Set('AS CC CP CQ CU CX DG EA FM HM IC IR KP MH MP NF PW SD SY UM VI'.split(' '))
 
 /** These codes have a name, but stand for a group of countries or for nothing real. */

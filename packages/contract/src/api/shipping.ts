@@ -126,7 +126,9 @@ export const carriers: readonly Carrier[] = [
   },
 ]
 
-/** The name of the carrier that issued a number. Null unless the format is unmistakable, since a wrong link is worse. */
+/**
+ * The name of the carrier that issued a number. Null unless the format is unmistakable, since a wrong link is worse.
+ */
 export function guessCarrier(number: string): string | null {
   const code = compactCode(number)
   return (

@@ -1,4 +1,6 @@
-/** Makes the seller's accent color readable. Contrast is measured as in https://www.w3.org/TR/WCAG22/#contrast-minimum. */
+/**
+ * Makes the seller's accent color readable. Contrast is measured as in https://www.w3.org/TR/WCAG22/#contrast-minimum.
+ */
 
 export type ColorScheme = 'light' | 'dark'
 

@@ -1,7 +1,7 @@
 /**
- * Helpers for the API's schemas. Besides `description` and `examples`, the schemas use three annotations: `title` is the
- * schema's name in the OpenAPI document, `expected` is the text after "must be" in a validation error, and `isAmount`
- * makes the validator remove floating-point error from an amount of money.
+ * Helpers for the API's schemas. Besides `description` and `examples`, the schemas use three annotations: `title` is
+ * the schema's name in the OpenAPI document, `expected` is the text after "must be" in a validation error, and
+ * `isAmount` makes the validator remove floating-point error from an amount of money.
  */
 import Type, { type TNull, type TObject, type TOptional, type TSchema, type TUnion } from 'typebox'
 

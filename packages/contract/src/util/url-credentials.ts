@@ -39,7 +39,9 @@ export function parseUrlWithCredentials(text: string): URL | null {
   return isUnambiguous ? buildUrl(scheme, credentials, hostAndPath) : null
 }
 
-/** Whether a `/`, `?` or `#` in the password seems to have made the parser take part of the credentials for the host. */
+/**
+ * Whether a `/`, `?` or `#` in the password seems to have made the parser take part of the credentials for the host.
+ */
 export function isPasswordMisread({ hostname, pathname, search, hash }: URL): boolean {
   const isQualifiedHost = /[.:]|^localhost$/.test(hostname)
   return hash.includes('@') || (!isQualifiedHost && (pathname + search).includes('@'))

@@ -85,7 +85,9 @@ function sumLines(lines: Payment['lines']): number {
 /** What the admin notes on an order while it's packed and handed over. It has no bearing on the books. */
 const fulfillmentKeys = ['packer', 'missing', 'pickedUpAt']
 
-/** `payment` and the time of sale have their own columns. An online order's `page` is the secret in its buyer's link. */
+/**
+ * `payment` and the time of sale have their own columns. An online order's `page` is the secret in its buyer's link.
+ */
 function listCustomFields({ data = {}, isOnline }: Payment): string[] {
   const hiddenKeys = ['payment', ...fulfillmentKeys, ...(isOnline ? ['page', 'mail'] : [])]
   if (getSaleTime({ data }) !== undefined) hiddenKeys.push('soldAt')

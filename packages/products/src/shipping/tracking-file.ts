@@ -57,7 +57,9 @@ const mangledNumberPatterns = [
   /^[1-9]\d{14}0{3,}$/,
 ]
 
-/** Reads the CSV or Excel file that a carrier or label service exports. Throws if it has no table of tracking numbers. */
+/**
+ * Reads the CSV or Excel file that a carrier or label service exports. Throws if it has no table of tracking numbers.
+ */
 export async function parseTrackingFile(bytes: Uint8Array): Promise<TrackingFile> {
   const sheets = bytes.length === 0 ? [] : (await openProductFile(bytes, '')).sheets
   const table = findTrackingTable(sheets)

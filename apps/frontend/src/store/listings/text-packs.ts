@@ -10,6 +10,7 @@ const maxPackBytes = 128 * 1024
 /** How many bytes of packs a server keeps in memory. That is 3,000 descriptions of two pages each. */
 const maxCachedPackBytes = 12 * 1024 * 1024
 
+/** A text pack is one record body with the long texts, such as descriptions, of listings that were saved together. */
 interface TextPack {
   readonly texts: ReadonlyMap<string, ListingTexts>
   readonly size: number

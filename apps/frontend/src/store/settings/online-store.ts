@@ -98,7 +98,7 @@ export class OnlineStore {
     if (state === 'none' || state === 'closed') throw new BazaarError('STORE_CLOSED', 'this store is closed')
   }
 
-  /** The id that tags this shop's new payments. */
+  /** The random ID that marks new payments as this shop's, since several shops may share a Stripe account. */
   get shopTag(): string {
     return this.settings.marks[0] ?? ''
   }

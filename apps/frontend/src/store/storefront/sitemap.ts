@@ -3,7 +3,9 @@ import { escapeMarkup } from './markup.ts'
 import { toCategoryLink } from './page-data.ts'
 import type { StorefrontSources } from './sources.ts'
 
-/** The most URLs that a sitemap may have (https://www.sitemaps.org/protocol.html). Crawlers follow links to the rest. */
+/**
+ * The most URLs that a sitemap may have (https://www.sitemaps.org/protocol.html). Crawlers follow links to the rest.
+ */
 const maxSitemapUrls = 50_000
 
 export function renderSitemap({ store, listings }: StorefrontSources, shopUrl: string): string {

@@ -40,7 +40,9 @@ SET tcp_keepalives_idle = 2; SET tcp_keepalives_interval = 1; SET tcp_keepalives
 SELECT set_config(name, '0', false) FROM pg_settings
 WHERE name IN ('statement_timeout', 'transaction_timeout', 'idle_session_timeout', 'idle_in_transaction_session_timeout')`
 
-/** Each warning names its C source file. These only warn of transaction ID wraparound, and of a filling NOTIFY queue. */
+/**
+ * Each warning names its C source file. These only warn of transaction ID wraparound, and of a filling NOTIFY queue.
+ */
 const harmlessWarningSources = ['varsup.c', 'async.c']
 
 const serverStatusSql =

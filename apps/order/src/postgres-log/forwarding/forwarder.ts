@@ -63,7 +63,9 @@ export class Forwarder<Response extends object> {
     }
   }
 
-  /** @throws BazaarError the leader's error, `OVERLOADED`, or `NO_QUORUM`, after which the call may still take effect */
+  /**
+   * @throws BazaarError the leader's error, `OVERLOADED`, or `NO_QUORUM`, after which the call may still take effect
+   */
   async forward(request: Buffer): Promise<Response> {
     if (this.#pending.size >= this.#deps.maxPending) throw createBusyError()
 

@@ -225,7 +225,8 @@ function getFirstColumn(name: keyof typeof views): string | undefined {
 
 /**
  * SQL that creates or replaces a view if it's missing or from an older release. It fails while the view is being read.
- * It does nothing while another replica changes the schema. The view's version is stored as a comment on its first column.
+ * It does nothing while another replica changes the schema. The view's version is stored as a comment on its first
+ * column.
  */
 export const buildViewSql = (name: keyof typeof views): string => `DO $$ BEGIN
   SET LOCAL lock_timeout = '${viewLockTimeout}';

@@ -80,7 +80,9 @@ export class TemporaryStock {
     return isTransientError(lastError) ? 'unreachable' : 'rejected'
   }
 
-  /** Unanswered orders come first. Repeated with its key, each exists exactly once, and only then is a surplus known. */
+  /**
+   * Unanswered orders come first. Repeated with its key, each exists exactly once, and only then is a surplus known.
+   */
   *#listRestoringOrders(): Generator<[key: string, request: OrderRequest]> {
     yield* [...this.#ledger.unanswered]
 

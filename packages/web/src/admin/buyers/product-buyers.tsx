@@ -98,7 +98,9 @@ export function ProductBuyers({ product }: { product: ProductGroup }) {
   )
 }
 
-/** `rows` is null while it loads, so that nobody acts on the orders of other variants, or on those from before a run. */
+/**
+ * `rows` is null while it loads, so that nobody acts on the orders of other variants, or on those from before a run.
+ */
 function useProductOrders(skus: readonly string[]) {
   const [loadCount, setLoadCount] = useState(0)
   const key = JSON.stringify([loadCount, skus])

@@ -22,7 +22,10 @@ export function listSkippedFiles({ skipped }: BulkPlan): SkippedFile[] {
   return skipped.map(({ file, reason }) => ({ name: file.name, problem: problems[reason] }))
 }
 
-/** Uploads the files one at a time, and saves each listing as soon as it has its images, so an interruption loses little. */
+/**
+ * Uploads the files one at a time, and saves each listing as soon as it has its images, so an interruption loses
+ * little.
+ */
 export async function runBulkUpload(plan: BulkPlan, onFileDone: () => void, signal: AbortSignal): Promise<BulkResult> {
   const result: BulkResult = { addedCount: 0, skipped: listSkippedFiles(plan) }
 

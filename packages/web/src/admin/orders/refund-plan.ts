@@ -115,7 +115,9 @@ export const isStillInShop = (order: OrderDetails): boolean =>
 const isWholeOrderMeant = (order: OrderDetails): boolean =>
   order.state === 'cancelled' || (hasOpenWithdrawal(order) ? !isPartlyWithdrawn(order.payment) : isUnshipped(order))
 
-/** An order that is owed a refund starts with just that. Others start with everything only if that's evidently meant. */
+/**
+ * An order that is owed a refund starts with just that. Others start with everything only if that's evidently meant.
+ */
 export function getDefaultSelection(order: OrderDetails): RefundSelection {
   const allItems = selectAllItems(order)
 

@@ -157,7 +157,9 @@ function describeBuyerEntry({ type, isAutomatic }: BuyerHistoryEntry): string {
   return isAutomatic ? t('Personal data erased automatically') : t('Personal data erased')
 }
 
-/** Shortens a line such as "View order: https://…" to a link. The host stays visible, since a customer can choose it. */
+/**
+ * Shortens a line such as "View order: https://…" to a link. The host stays visible, since a customer can choose it.
+ */
 export function renderEmailLine(line: string): ComponentChildren {
   const [, label, url = ''] = /^(.+?): (https?:\/\/\S+)$/.exec(line) ?? []
   if (!URL.canParse(url)) return `${line}\n`

@@ -2,6 +2,12 @@ import { decodeOrKeep } from '@bazaar/contract/util/text'
 import { computed, signal } from '@preact/signals'
 import { consumeUrlCredentials } from './session.ts'
 
+/**
+ * To add an admin page, list its URL's first segment here, and give it a folder beside `sales/`. The type checker then
+ * asks for its component in `views.tsx`, and its permission in `frame/sections.ts`. For a link in the navigation, add
+ * it to `allSections` there, with an icon of the same name in `ui/icon.tsx`. A page that belongs to another section
+ * goes in `currentSectionId` instead. Import its styles in `admin.css`, and see `shared/i18n.ts` for its text.
+ */
 const adminViews = [
   'home',
   'orders',

@@ -102,7 +102,9 @@ function getAlertTitle({ kind, order }: Alert): string {
   return order === undefined ? alertTitles[kind] : `${alertTitles[kind]} (#${order})`
 }
 
-/** Only `--public-url` is safe to link to. A URL from a buyer's request could lead the seller to a fake sign-in page. */
+/**
+ * Only `--public-url` is safe to link to. A URL from a buyer's request could lead the seller to a fake sign-in page.
+ */
 function linkToAdmin(url: string | undefined, label: string): Block[] {
   return url === undefined ? [] : [{ type: 'links', links: [{ label, url }] }]
 }
