@@ -95,6 +95,18 @@ t.test("a message yields to its own order's confirmation, and outlasts the order
   t.equal(await runRounds(1), 'sent sent')
 })
 
+t.test("a deferred message's pause doesn't hold up its order's next email", async t => {
+  const { server, outbox, runRounds } = await setUp(t, 1)
+  await outbox.update([{ number: 1, edit: () => [message] }])
+  server.refusals = { message: '451 4.7.1 Try again later' }
+  t.equal(await runRounds(3), 'queued')
+
+  server.refusals = {}
+  await outbox.update([{ number: 1, edit: emails => [...emails, createQueuedEmail('withdrawal', 0)] }])
+  t.equal(await runRounds(1, 0), 'queued sent')
+  t.equal(await runRounds(1), 'sent sent')
+})
+
 t.test("a message whose text was lost isn't sent empty", async t => {
   const { server, outbox, runRounds } = await setUp(t, 1)
   await outbox.update([{ number: 1, edit: () => [{ ...message, messageAt: 7 }] }])
