@@ -45,6 +45,13 @@ t.test('a follower otherwise waits for the lease', async t => {
   t.equal(findTakeoverMs([alive, gone], { impairment: noFrontend }), 4500, 'or with a silent frontend')
 })
 
+t.test("a follower without the secrets replaces only its own server's crashed leader at once", async t => {
+  const own = { impairment: noSecrets }
+  t.equal(findTakeoverMs([{ ...gone, hostId: 'here' }], own), 0)
+  t.equal(findTakeoverMs([{ ...alive, hostId: 'here' }], own), 4500)
+  t.equal(findTakeoverMs([alive, gone], own), 4500)
+})
+
 t.test('a follower that knows of lost orders deposes a leader on another server', async t => {
   t.equal(findTakeoverMs([alive], { knowsOfLoss: true }), 0)
   t.equal(findTakeoverMs([{ ...alive, hostId: 'here' }], { knowsOfLoss: true }), 2500)

@@ -91,6 +91,9 @@ export class LeaderWatch {
     if (own.knowsOfLoss && !isLocal) return true
 
     if (this.#isBetterOff(leader, askedAtMs, own)) return true
+
+    // A crashed leader on this server lacked the secrets too. Orders don't need them, so a wait would only stop sales.
+    if (own.impairment === Impairment.noSecrets && isLocal && leader.isDisconnected) return true
     if (own.impairment !== Impairment.none) return silenceMs > 2 * leaderLeaseMs
 
     // An older release serves only while it leads, so its server gets the lease to replace its own leader.
