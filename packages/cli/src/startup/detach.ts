@@ -1,8 +1,18 @@
 import { type ChildProcess, spawn } from 'node:child_process'
-import { closeSync, copyFileSync, mkdirSync, openSync, readFileSync, statSync, truncateSync } from 'node:fs'
+import {
+  closeSync,
+  copyFileSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { maxLogFileBytes } from '@bazaar/cluster'
+import { listReplicaDirectories, maxLogFileBytes } from '@bazaar/cluster'
 import { localFilePath } from '@bazaar/data-directory'
 import { printOwnerSignInLink } from '../sign-in/create-link.ts'
 import { enterDataDirectory, exitCodes } from '../terminal/index.ts'
@@ -27,6 +37,11 @@ export async function startDetached(dataDirectory: string): Promise<void> {
   mkdirSync(localFilePath(dataDirectory, 'processLogs'), { recursive: true })
   rotateDetachedLog(dataDirectory)
   const logPath = join(dataDirectory, detachedLogFile)
+
+  // Another `up` that is refused removes a new directory with only this log in it, so a file marks it as in use.
+  const markerPath = `${logPath}.starting-${process.pid}`
+  if (listReplicaDirectories(dataDirectory).length === 0) writeFileSync(markerPath, '')
+
   const logFd = openSync(logPath, 'a', 0o600)
   const startOffset = statSync(logPath).size
 
@@ -41,7 +56,7 @@ export async function startDetached(dataDirectory: string): Promise<void> {
 
   const outcome = await followStartup(child, dataDirectory, () =>
     readFileSync(logPath).subarray(startOffset).toString(),
-  )
+  ).finally(() => rmSync(markerPath, { force: true }))
   child.unref()
 
   // The background process must not create the link, because everything that it prints ends up in the log.
