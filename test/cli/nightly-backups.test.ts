@@ -134,7 +134,10 @@ t.test('a shop backs up by itself', { skip: s3SkipReason }, async t => {
 
   await t.test('a bucket is saved only if it works, and its secret is never shown', async t => {
     const save = (change: object) => shop.request('PUT', '/backups/destination', { ...bucket, ...change })
-    t.hasStrict(await save({ secretAccessKey: 'wrong' }), { status: 400, error: { cause: 'credentials-rejected' } })
+    t.hasStrict(await save({ secretAccessKey: 'wrong' }), {
+      status: 400,
+      error: { cause: 'credentials-rejected', field: 'secretAccessKey' },
+    })
     t.hasStrict(await save({ endpoint: s3.endpoint }), { status: 400, error: { cause: 'private-address' } })
     t.hasStrict(await save({ path: '/tmp' }), { status: 400 })
     t.equal((await getStatus()).destinations.length, 1)

@@ -172,7 +172,11 @@ t.test('emails wait while the password is wrong, survive kill -9, and skip an er
 
   const alerts = await waitFor('an alert', async () => (await listEmailAlerts()).length > 0 && listEmailAlerts())
   t.hasStrict(alerts, [{ order: undefined, cause: 'login-failed' }])
-  t.match((await store.request('POST', '/store/test-email')).error.message, 'user name or password')
+  assertShape(t, (await store.request('POST', '/store/test-email')).error, {
+    cause: 'login-failed',
+    message: /user name or password/,
+  })
+  assertShape(t, (await store.requestOrThrow('GET', '/store')).mail, { cause: 'login-failed', trouble: /password/ })
   t.ok(await waitFor('the queue to have an age', async () => (await readBacklogAge()) > 0))
 
   // The frontend dies after the mail server has taken an email, and before it has said so.

@@ -6,7 +6,6 @@ import { BuyerSender, type BuyerSenderDeps } from '../src/store/email/delivery/b
 import { getProblemAlerts, listFailureAlerts } from '../src/store/email/delivery/email-alerts.ts'
 import { Mailer, retryBackoff } from '../src/store/email/delivery/mailer.ts'
 import { maxSmtpConnections, verifyMailAccount } from '../src/store/email/delivery/smtp.ts'
-import { quoteSmtpError } from '../src/store/email/delivery/smtp-errors.ts'
 import { createQueuedEmail, repeatEmail } from '../src/store/email/outbox/email-rules.ts'
 import { Outbox, type OutboxEmail } from '../src/store/email/outbox/outbox.ts'
 import { OutboxRecords } from '../src/store/email/outbox/outbox-records.ts'
@@ -292,11 +291,6 @@ t.test("the shop greets a mail server with the sender's domain", async t => {
   await runRounds(1)
   await verifyMailAccount({ ...server.account, from: 'shop@bücher.example' })
   t.strictSame(server.clientNames, ['example.org', 'xn--bcher-kva.example'])
-})
-
-t.test('only a connection that times out names the ports that hosts block', async t => {
-  t.match(quoteSmtpError(new Error('Connection timeout')), /^Connection timeout\. .* block ports 25, 465 or 587/)
-  t.equal(quoteSmtpError(new Error('Greeting never received')), 'Greeting never received')
 })
 
 t.test("an email isn't sent again because the outbox couldn't be written", async t => {

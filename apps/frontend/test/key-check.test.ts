@@ -26,14 +26,21 @@ t.test('all missing permissions are named at once', async t => {
   const { mock, check } = setUp()
   mock.rule = ({ method, path }) => (method === 'POST' || path === '/v1/events' ? refusal(403, 'No.') : undefined)
 
-  await t.rejects(check(), { reason: 'INVALID', message: /Events: Read.*Sessions: Write.*Refunds: Write/ })
+  await t.rejects(check(), {
+    reason: 'INVALID',
+    message: /Events: Read.*Sessions: Write.*Refunds: Write/,
+    details: {
+      cause: 'key-rejected',
+      permissions: ['Events: Read', 'Checkout Sessions: Write', 'Charges and Refunds: Write'],
+    },
+  })
 })
 
 t.test("a key that can't open a checkout is rejected with Stripe's reason", async t => {
   const { mock, check } = setUp()
   mock.rule = ({ method }) => (method === 'POST' ? refusal(400, 'Your account is not activated.') : undefined)
 
-  await t.rejects(check(), { reason: 'INVALID', message: 'not activated' })
+  await t.rejects(check(), { reason: 'INVALID', message: 'not activated', details: { cause: 'key-rejected' } })
 })
 
 t.test('in a paused shop, the check only reads', async t => {

@@ -1,10 +1,7 @@
-import { assertShape } from '../../../test/support/assert-shape.ts'
 import './fixtures/browser-globals.ts'
 import { euCountries } from '@bazaar/contract/api/shipping-rules'
 import t from 'tap'
-import { explainBackupFailure, findBucketErrors } from '../src/admin/settings/backups/backup-problems.ts'
 import { detectProvider } from '../src/admin/settings/backups/providers.ts'
-import { explainMailError } from '../src/admin/settings/email/mail-errors.ts'
 import { allCountries, summarizeCountries } from '../src/admin/settings/shipping/countries.ts'
 import { clusterStatus } from '../src/admin/state/cluster-status.ts'
 import {
@@ -116,41 +113,6 @@ t.test('countries are listed by name, without groups or outdated codes', async t
     listCountries().filter(code => wanted.includes(code)),
     ['AT', 'DE', 'CH', 'GB'],
   )
-})
-
-t.test("a mail server's error is explained at the field that most likely causes it", async t => {
-  for (const [report, field, message] of [
-    ['the account has reached its sending limit', 'from', /^This account has reached/],
-    ["it can't send from its address", 'from', /^mail\.example doesn’t let this account/],
-    ['the server rejected the recipient', 'from', /^mail\.example rejected your contact email/],
-    ['the shop is paused', 'from', /^This shop is paused/],
-    ['timeout; some hosting providers block this port', 'port', /^The connection to mail\.example timed out/],
-    ['connection failed: ENOTFOUND', 'host', /^There’s no mail server named mail\.example/],
-    ['535 over TLS', 'password', /didn’t accept the user name/],
-    ['connection has a self-signed certificate', 'port', /secure connection/],
-    ['ECONNREFUSED', 'host', /^Can’t reach mail\.example/],
-    ['It failed. Details: 554 spam', 'from', /reported a problem: 554 spam$/],
-  ] as const) {
-    const problem = explainMailError(report, 'mail.example')
-    assertShape(t, [problem.field, problem.message], [field, message], report)
-  }
-})
-
-t.test("a bucket's error is explained at the field that most likely causes it", async t => {
-  for (const [cause, report, field] of [
-    ['credentials-rejected', 'wrong secret access key', 'secretAccessKey'],
-    ['credentials-rejected', 'unknown key', 'accessKeyId'],
-    ['access-denied', '', 'accessKeyId'],
-    ['bucket-missing', '', 'bucket'],
-    ['disk-full', '', 'bucket'],
-    ['private-address', '', 'endpoint'],
-    ['unreachable', 'the region must be a code', 'endpoint'],
-  ]) {
-    t.strictSame(findBucketErrors(cause, report), { [field]: explainBackupFailure(cause) })
-  }
-
-  assertShape(t, findBucketErrors('other', 'it is in another region'), { region: /^Enter the code/ })
-  t.equal(findBucketErrors('damaged', 'wrong checksum'), null)
 })
 
 t.test("a bucket's provider is recognized by its endpoint", async t => {

@@ -68,17 +68,6 @@ t.test('an import goes on after a rejected change, and stops once it may change 
   for (const status of [403, 401]) await t.rejects(send(), { status })
 })
 
-t.test("a common reason why an image wasn't downloaded is reworded, and any other is passed on", async t => {
-  mockApi(
-    ...['the website has no image at /a.jpg', 'not a JPEG'].map(message => createFailure('INVALID', { message }, 400)),
-  )
-  const store = () => adminImportTarget.storeImage('http://127.0.0.1/a.jpg')
-  t.strictSame(
-    [await store(), await store()],
-    [{ problem: 'There’s no image at this URL.' }, { problem: 'not a JPEG' }],
-  )
-})
-
 t.test('a file is compared with every page of products and listings', async t => {
   mockApi(page('CAP', cap), page('cap', { id: 'cap' }), page(null, mug), page(null, { id: 'mug' }))
   t.strictSame(await fetchProductsAndListings(), { products: [cap, mug], listings: [{ id: 'cap' }, { id: 'mug' }] })

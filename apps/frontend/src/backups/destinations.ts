@@ -81,7 +81,8 @@ export class BackupDestinations {
     const isSameAccount = saved?.endpoint === endpoint && saved.accessKeyId === accessKeyId
     const secretAccessKey = change.secretAccessKey ?? (isSameAccount ? saved.secretAccessKey : undefined)
     if (secretAccessKey === undefined) {
-      throw new BazaarError('INVALID', 'secretAccessKey is required for a new endpoint or access key; enter it too')
+      const message = 'secretAccessKey is required for a new endpoint or access key; enter it too'
+      throw new BazaarError('INVALID', message, undefined, { field: 'secretAccessKey' })
     }
 
     return { endpoint, region, bucket, prefix, accessKeyId, secretAccessKey }
@@ -98,7 +99,7 @@ export class BackupDestinations {
       if ('result' in outcome) return outcome.result
 
       const { cause, message } = outcome.problem
-      throw new BazaarError('INVALID', `the bucket test failed: ${message}`, undefined, { cause })
+      throw new BazaarError('INVALID', `the bucket test failed: ${message}`, undefined, { cause, ...outcome.details })
     } finally {
       this.#isChecking = false
     }

@@ -32,7 +32,10 @@ t.test('an email account that is saved before the Stripe API key opens no store,
 t.test("--currency is a new store's currency, but doesn't change that of an existing one", async t => {
   const log = new FakeRecordLog()
   const first = await start(t, log, { currencyOption: 'JPY' })
-  await t.rejects(first.editor.change({ currency: 'EUR', key }), { message: 'currency must stay JPY, got EUR' })
+  await t.rejects(first.editor.change({ currency: 'EUR', key }), {
+    message: 'currency must stay JPY, got EUR',
+    details: { cause: 'currency-locked' },
+  })
   await first.editor.change({ key })
 
   const second = await start(t, log, { number: 2, currencyOption: 'CHF' })

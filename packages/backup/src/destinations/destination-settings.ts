@@ -1,5 +1,7 @@
 /** Turns what people type or paste into a destination's settings. Errors never quote a key. */
+
 import { resolve } from 'node:path'
+import type { BucketField } from '@bazaar/contract'
 import { type DestinationConfig, DestinationError, type S3Config } from './destination.ts'
 
 export type S3Settings = { readonly [Field in Exclude<keyof S3Config, 'kind'>]?: string | undefined }
@@ -67,13 +69,14 @@ export function parseS3Settings(settings: S3Settings): S3Config {
   const { endpoint, bucket, region: endpointRegion } = parseEndpoint(cleanPastedValue(settings.endpoint), enteredBucket)
 
   if (!/^[a-z0-9][\w.-]{1,253}[a-z0-9]$/i.test(bucket)) {
-    throwInvalid("the bucket must be a name such as my-shop-backups; copy it from your provider's list of buckets")
+    const fix = "copy it from your provider's list of buckets"
+    throwInvalid(`the bucket must be a name such as my-shop-backups; ${fix}`, 'bucket')
   }
 
   const region = endpointRegion ?? parseRegion(cleanPastedValue(settings.region))
   const prefix = parsePrefix([...folders, ...splitPath(cleanPastedValue(settings.prefix))])
-  const accessKeyId = parseKey('access key ID', settings.accessKeyId)
-  const secretAccessKey = parseKey('secret access key', settings.secretAccessKey)
+  const accessKeyId = parseKey('access key ID', settings.accessKeyId, 'accessKeyId')
+  const secretAccessKey = parseKey('secret access key', settings.secretAccessKey, 'secretAccessKey')
   const session = settings.sessionToken ? { sessionToken: parseKey('session token', settings.sessionToken) } : {}
 
   return { kind: 's3', endpoint, region, bucket, prefix, accessKeyId, secretAccessKey, ...session }
@@ -101,7 +104,8 @@ function parseEndpoint(text: string, bucket: string): { endpoint: string; bucket
 
   const bucketInUrl = provider.bucket ?? segments[0] ?? bucket
   if (bucket !== '' && bucketInUrl !== bucket) {
-    throwInvalid(`the endpoint is for the bucket ${bucketInUrl}, but you entered another bucket; correct one of them`)
+    const message = `the endpoint is for the bucket ${bucketInUrl}, but you entered another bucket; correct one of them`
+    throw new DestinationError('invalid-settings', message, { cause: 'bucket-mismatch' })
   }
 
   return {
@@ -116,10 +120,11 @@ function parseEndpointUrl(text: string): URL {
   const url = URL.canParse(withScheme) ? new URL(withScheme) : null
 
   if (url === null || !['http:', 'https:'].includes(url.protocol)) {
-    throwInvalid("the endpoint must be a URL such as https://s3.example.com; copy it from your provider's bucket page")
+    const fix = "copy it from your provider's bucket page"
+    throwInvalid(`the endpoint must be a URL such as https://s3.example.com; ${fix}`, 'endpoint')
   }
   if (url.username !== '' || url.password !== '') {
-    throwInvalid("the endpoint can't include a user name or password; enter the access key separately")
+    throwInvalid("the endpoint can't include a user name or password; enter the access key separately", 'endpoint')
   }
 
   return url
@@ -132,18 +137,20 @@ function parseRegion(text: string): string {
   const region = text.replace(/^.*\)\s+/, '').toLowerCase()
   if (/^[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?$/.test(region)) return region
 
-  return throwInvalid('the region must be a code such as eu-central-1; leave it empty if your provider has none')
+  throwInvalid('the region must be a code such as eu-central-1; leave it empty if your provider has none', 'region')
 }
 
 function parsePrefix(folders: readonly string[]): string {
   const isValid = folders.every(folder => !/^\.\.?$|[\p{Cc}\p{Cs}\\]/u.test(folder))
-  return isValid ? folders.join('/') : throwInvalid('the prefix must be a folder name such as backups or shop/backups')
+  return isValid
+    ? folders.join('/')
+    : throwInvalid('the prefix must be a folder name such as backups or shop/backups', 'prefix')
 }
 
-function parseKey(label: string, text: string | undefined): string {
+function parseKey(label: string, text: string | undefined, field?: BucketField): string {
   const key = cleanPastedValue(text)
-  if (key === '') throwInvalid(`the ${label} is missing; copy it from your provider`)
-  if (/[^!-~]/.test(key)) throwInvalid(`the ${label} has spaces or unusual characters in it; copy it again`)
+  if (key === '') throwInvalid(`the ${label} is missing; copy it from your provider`, field)
+  if (/[^!-~]/.test(key)) throwInvalid(`the ${label} has spaces or unusual characters in it; copy it again`, field)
 
   return key
 }
@@ -152,6 +159,6 @@ function splitPath(path: string): string[] {
   return path.split('/').flatMap(segment => segment.trim() || [])
 }
 
-function throwInvalid(message: string): never {
-  throw new DestinationError('invalid-settings', message)
+function throwInvalid(message: string, field?: BucketField): never {
+  throw new DestinationError('invalid-settings', message, { field })
 }

@@ -1,3 +1,5 @@
+import type { BucketErrorDetails } from '@bazaar/contract'
+
 /** A place that stores backups. Its methods throw `DestinationError`, and accept only names without a slash. */
 export interface BackupDestination {
   /** Returns the directory's path or the bucket's `s3://` URL, without credentials. */
@@ -62,10 +64,12 @@ export type DestinationProblem =
 export class DestinationError extends Error {
   override readonly name = 'DestinationError'
   readonly problem: DestinationProblem
+  readonly details: BucketErrorDetails
 
-  constructor(problem: DestinationProblem, message: string) {
+  constructor(problem: DestinationProblem, message: string, details: BucketErrorDetails = {}) {
     super(message)
     this.problem = problem
+    this.details = details
   }
 }
 

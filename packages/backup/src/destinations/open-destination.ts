@@ -29,7 +29,8 @@ export async function checkDestination(destination: BackupDestination): Promise<
     const isListed = (await destination.list()).some(file => file.name === name)
     if (!isListed || !(await hasContent(destination.get(name), content))) {
       const problem = `${destination.describe()} accepted a test file but didn't return it`
-      throw new DestinationError('other', `${problem}; check that the endpoint is your provider's S3 endpoint`)
+      const message = `${problem}; check that the endpoint is your provider's S3 endpoint`
+      throw new DestinationError('other', message, { field: 'endpoint' })
     }
   } catch (error) {
     await destination.delete(name).catch(() => {})

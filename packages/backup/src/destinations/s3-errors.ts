@@ -1,3 +1,4 @@
+import type { BucketField } from '@bazaar/contract'
 import { DestinationError, type DestinationProblem, type S3Config } from './destination.ts'
 
 export type S3Action = 'write to' | 'read from' | 'list' | 'delete from'
@@ -10,7 +11,7 @@ interface S3Failure extends Error {
   readonly $response?: { readonly statusCode?: number; readonly headers?: Readonly<Record<string, string>> }
 }
 
-type Explanation = readonly [problem: DestinationProblem, message: string]
+type Explanation = readonly [problem: DestinationProblem, message: string, field?: BucketField]
 
 /** A server's own message is cut to this length, because it ends up in alerts and emails. */
 const maxServerMessageLength = 200
@@ -21,12 +22,12 @@ export function explainS3Error(error: unknown, action: S3Action, config: S3Confi
 
   const failure = error as S3Failure
   const server = config.endpoint === '' ? 'Amazon S3' : new URL(config.endpoint).host
-  const [problem, message] =
+  const [problem, message, field] =
     explainErrorCode(failure, action, config.bucket, server) ??
     explainNetworkError(failure, server) ??
     explainStatus(failure, server)
 
-  return new DestinationError(problem, message)
+  return new DestinationError(problem, message, { field })
 }
 
 function explainErrorCode(failure: S3Failure, action: S3Action, bucket: string, server: string): Explanation | null {
@@ -41,7 +42,7 @@ function explainErrorCode(failure: S3Failure, action: S3Action, bucket: string, 
   const isWrongRegion = /^(?:PermanentRedirect|IllegalLocationConstraintException|InvalidRegion(?:Name)?)$/.test(name)
   if (isWrongRegion || (name === 'AuthorizationHeaderMalformed' && /region/i.test(message))) {
     const fix = region === undefined ? 'check the region and the endpoint' : `set the region to ${region}`
-    return ['wrong-region', `the bucket ${bucket} is in another region; ${fix}`]
+    return ['wrong-region', `the bucket ${bucket} is in another region; ${fix}`, 'region']
   }
 
   // Cloudflare R2 sends InvalidArgument for an access key ID of the wrong length.
@@ -52,7 +53,11 @@ function explainErrorCode(failure: S3Failure, action: S3Action, bucket: string, 
 
   switch (name) {
     case 'SignatureDoesNotMatch':
-      return ['wrong-key', `${server} rejected the secret access key; copy it again, or create a new key`]
+      return [
+        'wrong-key',
+        `${server} rejected the secret access key; copy it again, or create a new key`,
+        'secretAccessKey',
+      ]
     case 'ExpiredToken':
     case 'InvalidToken':
       return ['wrong-key', 'the session token is invalid or has expired; use an access key that has no time limit']
@@ -110,11 +115,11 @@ function explainStatus({ name, message, $metadata, $response }: S3Failure, serve
   if (status === 429 || status >= 500) {
     return ['unreachable', `${server} is unavailable (status ${status}); try again later`]
   }
-  if (status >= 300 && status < 400) return ['other', `${server} redirects to another address; ${fix}`]
+  if (status >= 300 && status < 400) return ['other', `${server} redirects to another address; ${fix}`, 'endpoint']
 
   // Without an error code from the server, the message is only about the SDK's attempt to parse the response.
   const hasErrorCode = !/^(?:\w*Error|Unknown)$/.test(name)
-  if (!hasErrorCode) return ['other', `${server} didn't respond like an S3 server; ${fix}`]
+  if (!hasErrorCode) return ['other', `${server} didn't respond like an S3 server; ${fix}`, 'endpoint']
 
   const detail = `${name}: ${message}`.replace(/[\s\p{Cc}]+/gu, ' ').slice(0, maxServerMessageLength)
   return ['other', `${server} rejected the request (${detail}); check the bucket's settings at your provider`]

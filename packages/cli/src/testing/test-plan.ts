@@ -41,6 +41,7 @@ const quickFiles = [
   'packages/cluster/test/integration/supervisor.test.ts',
   'test/api/abandoned-requests.test.ts',
   'test/api/client-methods.test.ts',
+  'test/api/error-advice.test.ts',
   'test/cluster/orders.test.ts',
   'test/repo/assert-shape.test.ts',
   'test/repo/docs-figures.test.ts',

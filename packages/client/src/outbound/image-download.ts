@@ -1,7 +1,13 @@
 import { once } from 'node:events'
 import { get as httpGet, type IncomingMessage } from 'node:http'
 import { get as httpsGet } from 'node:https'
-import { BazaarError, extractBasicAuth, imageDownloadTimeoutMs, maxImageBytes } from '@bazaar/contract'
+import {
+  BazaarError,
+  extractBasicAuth,
+  type ImageDownloadCause,
+  imageDownloadTimeoutMs,
+  maxImageBytes,
+} from '@bazaar/contract'
 import { createPinnedLookup, resolveGuardedHost } from './address-guard.ts'
 
 /** Enough for a link shortener, a switch to HTTPS and a CDN. More is most likely a loop. */
@@ -42,8 +48,10 @@ export async function downloadImage(url: string, options: ImageDownloadOptions =
   } catch (error) {
     options.signal?.throwIfAborted()
     if (error instanceof BazaarError) throw error
-    if (timeout.aborted) throw createError(`${target.host} didn't send the image within ${timeoutMs / 1000} seconds`)
-    throw createError(describeNetworkError(error as NodeJS.ErrnoException, target))
+    if (timeout.aborted) {
+      throw createError(`${target.host} didn't send the image within ${timeoutMs / 1000} seconds`, 'unreachable')
+    }
+    throw createNetworkError(error as NodeJS.ErrnoException, target)
   }
 
   throw createError(`the URL redirects more than ${maxImageRedirects} times`)
@@ -66,7 +74,7 @@ async function request(url: URL, options: ImageDownloadOptions, signal: AbortSig
   const aborted = once(signal, 'abort').then(() => Promise.reject(signal.reason))
   const { all: addresses, privateAddress } = await Promise.race([resolveHost(url.href), aborted])
   if (privateAddress !== undefined && !allowPrivateUrls) {
-    throw createError(`${url.hostname} is a private address; use a public URL, or upload the file`)
+    throw createError(`${url.hostname} is a private address; use a public URL, or upload the file`, 'private-address')
   }
 
   const { url: bareUrl, headers: authHeader } = extractBasicAuth(url)
@@ -82,14 +90,14 @@ async function readBody(response: IncomingMessage, { host }: URL): Promise<Buffe
   const tooLarge = `the image is larger than ${maxImageBytes / 1024 / 1024} MB; add it in the admin, which shrinks it`
 
   try {
-    if (response.statusCode !== 200) throw createError(describeStatus(response.statusCode, host))
-    if (Number(response.headers['content-length']) > maxImageBytes) throw createError(tooLarge)
+    if (response.statusCode !== 200) throw createStatusError(response.statusCode, host)
+    if (Number(response.headers['content-length']) > maxImageBytes) throw createError(tooLarge, 'too-large')
 
     const chunks: Buffer[] = []
     let size = 0
     for await (const chunk of response as AsyncIterable<Buffer>) {
       size += chunk.length
-      if (size > maxImageBytes) throw createError(tooLarge)
+      if (size > maxImageBytes) throw createError(tooLarge, 'too-large')
       chunks.push(chunk)
     }
 
@@ -99,19 +107,27 @@ async function readBody(response: IncomingMessage, { host }: URL): Promise<Buffe
   }
 }
 
-function describeStatus(status: number | undefined, host: string): string {
-  if (status === 404 || status === 410) return `${host} has no image at this URL (HTTP ${status})`
-  if (status === 401 || status === 403) return `${host} doesn't allow downloading this image (HTTP ${status})`
-  return `${host} didn't send the image (HTTP ${status}); try again later`
+function createStatusError(status: number | undefined, host: string): BazaarError {
+  if (status === 404 || status === 410) {
+    return createError(`${host} has no image at this URL (HTTP ${status})`, 'image-missing')
+  }
+  if (status === 401 || status === 403) {
+    return createError(`${host} doesn't allow downloading this image (HTTP ${status})`, 'access-denied')
+  }
+  return createError(`${host} didn't send the image (HTTP ${status}); try again later`, 'unreachable')
 }
 
-function describeNetworkError({ code = '' }: NodeJS.ErrnoException, { host, hostname }: URL): string {
-  if (code === 'ENOTFOUND' || code === 'EAI_AGAIN') return `${hostname} wasn't found; check the URL`
-  if (code === 'ECONNRESET') return `${host} closed the connection before the image was complete`
-  if (/CERT|TLS|SSL|SIGNATURE|EPROTO/.test(code)) return `${host} has no valid HTTPS certificate`
-  return `couldn't connect to ${host}`
+function createNetworkError({ code = '' }: NodeJS.ErrnoException, { host, hostname }: URL): BazaarError {
+  if (code === 'ENOTFOUND' || code === 'EAI_AGAIN') {
+    return createError(`${hostname} wasn't found; check the URL`, 'unknown-host')
+  }
+  if (code === 'ECONNRESET') {
+    return createError(`${host} closed the connection before the image was complete`, 'unreachable')
+  }
+  if (/CERT|TLS|SSL|SIGNATURE|EPROTO/.test(code)) return createError(`${host} has no valid HTTPS certificate`)
+  return createError(`couldn't connect to ${host}`, 'unreachable')
 }
 
-function createError(message: string): BazaarError {
-  return new BazaarError('INVALID', message)
+function createError(message: string, cause?: ImageDownloadCause): BazaarError {
+  return new BazaarError('INVALID', message, undefined, cause && { cause })
 }

@@ -26,6 +26,8 @@ const ErrorObject = Type.Object({
   ended: optional(Type.String(), 'With `UNAUTHORIZED`: when the owner ended the session.'),
   held: optional(Count, 'With `OUT_OF_STOCK` when reducing the stock: how many units are reserved.'),
   cause: optional(Type.String(), 'Tells errors with the same reason apart. New values may be added.'),
+  field: optional(Type.String(), 'When a backup bucket is rejected: the member to correct, unless `cause` implies it.'),
+  permissions: optional(Type.Array(Type.String()), 'When a Stripe API key is rejected: the permissions that it lacks.'),
 })
 
 /** The schema of `ErrorBody`, for the OpenAPI document. */

@@ -33,6 +33,9 @@ export const emailFailureReasons = [
 
 export type EmailFailureReason = (typeof emailFailureReasons)[number]
 
+/** Why the test of an email account failed. The outbox stores the last three as `unreachable`. */
+export type MailErrorCause = EmailFailureReason | 'unknown-host' | 'connect-timeout' | 'tls-failed'
+
 /**
  * What a seller has to know about a provider:
  * - `app-password`: it needs an app password instead of the account's own.

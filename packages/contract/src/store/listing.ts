@@ -171,6 +171,7 @@ export const BulkListingResult = Type.Object(
         code: member(Type.Integer(), 'The HTTP status of this error.'),
         reason: member(Type.String(), 'The error code, such as `CHANGED`.'),
         message: member(Type.String(), 'A human-readable explanation.'),
+        cause: optional(Type.String(), 'Tells errors with the same reason apart. New values may be added.'),
       }),
       'Why the listing was rejected.',
     ),

@@ -157,6 +157,7 @@ export type MailAccount = Static<typeof MailAccount>
 const MailStatus = Type.Object({
   ...Type.Omit(MailAccount, ['password']).properties,
   trouble: member(nullable(Type.String()), "Why emails can't be sent, or null."),
+  cause: optional(Type.String(), 'With `trouble`: its code, such as `login-failed`. New values may be added.'),
 })
 
 const StripeStatus = Type.Object({

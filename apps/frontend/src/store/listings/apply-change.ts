@@ -2,6 +2,7 @@ import {
   BazaarError,
   type BulkListingChange,
   type ListingChange,
+  type ListingErrorCause,
   mapListingTexts,
   normalizeProductName,
 } from '@bazaar/contract'
@@ -76,7 +77,10 @@ function findBySkus(transaction: ListingTransaction, change: ListingChange): Sto
 function createListing({ transaction, mirror }: ListingChangeContext, change: BulkListingChange): StoredListing {
   const variants = cleanVariants(change.variants ?? [])
   const [firstVariant] = variants
-  if (firstVariant === undefined) throw new BazaarError('INVALID', 'variants is missing: a new listing needs a SKU')
+  if (firstVariant === undefined) {
+    const cause: ListingErrorCause = 'variants-missing'
+    throw new BazaarError('INVALID', 'variants is missing: a new listing needs a SKU', undefined, { cause })
+  }
 
   const skus = new Set(variants.map(({ name }) => name))
   const title = change.title ?? mirror.findActive(firstVariant.name)?.title ?? firstVariant.name

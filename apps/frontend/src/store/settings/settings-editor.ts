@@ -6,6 +6,7 @@ import {
   createSerialQueue,
   type MailAccount,
   rethrowUnexpected,
+  type SettingsErrorCause,
   type StoreChange,
 } from '@bazaar/contract'
 import type { SharedState } from '../../records/shared-state.ts'
@@ -186,7 +187,8 @@ export class SettingsEditor {
     const currency = this.#deps.store.currency || (requested ?? '')
 
     if (requested !== undefined && requested !== currency) {
-      throw new BazaarError('INVALID', `currency must stay ${currency}, got ${requested}`)
+      const cause: SettingsErrorCause = 'currency-locked'
+      throw new BazaarError('INVALID', `currency must stay ${currency}, got ${requested}`, undefined, { cause })
     }
     if (isRequired && currency === '') {
       throw new BazaarError('INVALID', 'currency is missing: a store needs one, such as EUR')

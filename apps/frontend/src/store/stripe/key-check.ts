@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto'
-import { BazaarError } from '@bazaar/contract'
+import { BazaarError, type ErrorDetails, type SettingsErrorCause } from '@bazaar/contract'
 import type { StripeGateway, StripePermission } from './gateway.ts'
 import { type SessionRequest, StripeError } from './types.ts'
 
@@ -52,17 +52,21 @@ export async function checkApiKey(stripe: StripeGateway, options: KeyCheckOption
   if (denials.size === 0) return
 
   // A request may need more than the permission that it's named after, and only Stripe's message says so.
-  const names = Array.from(denials.keys(), permission => `"${permission}"`).join(', ')
+  const permissions = [...denials.keys()]
+  const names = permissions.map(permission => `"${permission}"`).join(', ')
   const explanation = [...denials.values()].at(-1)?.message
-  throw new BazaarError('INVALID', `key lacks these permissions: ${names}; add them in Stripe. ${explanation}`)
+  throw createKeyError(`key lacks these permissions: ${names}; add them in Stripe. ${explanation}`, { permissions })
 }
+
+const createKeyError = (message: string, details?: ErrorDetails): BazaarError =>
+  new BazaarError('INVALID', message, undefined, { cause: 'key-rejected' satisfies SettingsErrorCause, ...details })
 
 /** Returns the error if it's about a missing permission, and throws otherwise. */
 function requireDenial(error: unknown): StripeError {
   if (!(error instanceof StripeError)) throw error
   if (error.status === 403) return error
 
-  throw new BazaarError('INVALID', `key must be one that can open a checkout with these settings. ${error.message}`)
+  throw createKeyError(`key must be one that can open a checkout with these settings. ${error.message}`)
 }
 
 /** Returns the session's id. The session has no shop tag, so the store never takes it for an order. */

@@ -1,5 +1,5 @@
 /** Changes several products. Each succeeds or fails on its own, and repeating a change does no harm. */
-import type { ListingChange, Product } from '@bazaar/contract'
+import type { BulkListingResult, ListingChange, ListingErrorCause, Product } from '@bazaar/contract'
 import { maxListingsPerRequest } from '@bazaar/contract/store/listing-rules'
 import { ApiRequestError, catchApiError, requestConcurrently, requestWithRetry } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
@@ -48,7 +48,10 @@ export async function changeProducts(
   return run.failures
 }
 
-/** Naming a bare SKU in `variants` would save this request, but would take it out of a product that it just joined. */
+/**
+ * If the page knows no listing for a SKU, this asks the server. Someone may have just made the SKU a variant of another
+ * product, and saving it as a listing of its own would undo that.
+ */
 async function findListingId({ key, listing }: ProductGroup): Promise<string> {
   if (listing !== undefined) return listing.id
 
@@ -57,9 +60,10 @@ async function findListingId({ key, listing }: ProductGroup): Promise<string> {
   return latest.id
 }
 
-function toListingError({ reason, message, code }: { reason: string; message: string; code: number }): ApiRequestError {
-  // The server takes the id of a listing that was merged into another for that of a new one.
-  const isGone = message.startsWith('variants is missing')
+function toListingError({ reason, message, code, cause }: NonNullable<BulkListingResult['error']>): ApiRequestError {
+  // If someone has merged this listing into another, its ID no longer exists. The server then tries to create a
+  // listing with that ID, which fails because the change has no variants.
+  const isGone = cause === ('variants-missing' satisfies ListingErrorCause)
   return isGone ? createRegroupedError() : new ApiRequestError(reason, message, {}, code)
 }
 

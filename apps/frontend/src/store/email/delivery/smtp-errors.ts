@@ -1,9 +1,13 @@
-import type { EmailFailureReason } from '@bazaar/contract'
+import type { EmailFailureReason, MailErrorCause } from '@bazaar/contract'
 import type { EmailFailure } from '../outbox/outbox.ts'
 
 /** The members that Nodemailer adds to its errors. */
 interface SmtpError extends Error {
   readonly code?: string
+  /** Node's own code, which Nodemailer replaces in `code`. */
+  readonly originalCode?: string
+  readonly syscall?: string
+  readonly timeoutType?: string
   readonly command?: string
   readonly responseCode?: number
   readonly response?: string
@@ -12,6 +16,8 @@ interface SmtpError extends Error {
 /** RFC 5321, 4.2.3, and RFC 4954, 6. */
 const serviceClosingCode = 421
 const loginReplyCodes = [530, 534, 535, 538]
+
+const tlsCodePattern = /CERT|TLS|SSL|SIGNATURE|EPROTO/
 
 // Providers use 550 for a daily limit and for a wrong sender too, so only the text tells these from a bad recipient.
 const recipientPattern = /\b[45]\.(1\.[1-36]|2\.[123])\b/
@@ -50,6 +56,17 @@ export function classifySmtpError(error: unknown): EmailFailure {
   return { reason: findReason(error as SmtpError), code: (error as SmtpError).responseCode }
 }
 
+/** Like `classifySmtpError`, but also tells apart the ways in which a connection fails. */
+export function findMailErrorCause(error: unknown): MailErrorCause {
+  const { code, originalCode = '', syscall, timeoutType } = error as SmtpError
+
+  if (['ENOTFOUND', 'EAI_AGAIN', 'ENODATA'].includes(originalCode)) return 'unknown-host'
+  if (timeoutType === 'CONNECT_TIMEOUT') return 'connect-timeout'
+  if (originalCode === 'ETIMEDOUT' && syscall === 'connect') return 'connect-timeout'
+  if (code === 'ETLS' || timeoutType === 'UPGRADE_TIMEOUT' || tlsCodePattern.test(originalCode)) return 'tls-failed'
+  return findReason(error as SmtpError)
+}
+
 /** Whether the failure would hit every email, so that the queue has to wait. */
 export function isAccountFailure({ reason }: EmailFailure): boolean {
   return ['login-failed', 'sender-rejected', 'limit-reached', 'unreachable'].includes(reason)
@@ -67,7 +84,7 @@ export function describeFailure({ reason, code }: EmailFailure): string {
 /** Returns Nodemailer's message. A blocked port drops packets, so a connection that times out gets a hint. */
 export function quoteSmtpError(error: unknown): string {
   const { message } = error as SmtpError
-  if (!/Connection timeout|connect ETIMEDOUT/.test(message)) return message
+  if (findMailErrorCause(error) !== 'connect-timeout') return message
 
   const fix = 'Try another port, or ask your provider to open it.'
   return `${message}. Some hosting providers block ports 25, 465 or 587. ${fix}`

@@ -10,7 +10,7 @@ import { showToast } from '../../ui/toast-state.ts'
 import { SelectField, type SelectOption } from '../form/controls.tsx'
 import { useCredentialsForm } from '../form/credentials-form.ts'
 import type { FieldErrors } from '../form/form-values.ts'
-import { findBucketErrors } from './backup-problems.ts'
+import { adviceByField, findBucketErrors } from './backup-problems.ts'
 import { changeBackups } from './backup-status.ts'
 import { detectProvider, type StorageProvider, type StorageProviderId, storageProviders } from './providers.ts'
 
@@ -138,10 +138,8 @@ async function saveBucket(draft: BucketDraft, saved: BackupBucket | null): Promi
   }
 
   const errors: FieldErrors = {}
-  if (change.bucket === '') errors.bucket = t('Enter the bucket’s name, such as my-shop-backups.')
-  if (examples.endpoint && change.endpoint === '') {
-    errors.endpoint = t('Copy the S3 endpoint from your provider’s bucket page.')
-  }
+  if (change.bucket === '') errors.bucket = adviceByField.bucket
+  if (examples.endpoint && change.endpoint === '') errors.endpoint = adviceByField.endpoint
   if (change.accessKeyId === '') errors.accessKeyId = t('Enter the access key ID.')
   if (!change.secretAccessKey && !keepsSecret(draft, saved)) errors.secretAccessKey = t('Enter the secret access key.')
   if (Object.keys(errors).length > 0) return errors
@@ -151,7 +149,7 @@ async function saveBucket(draft: BucketDraft, saved: BackupBucket | null): Promi
   } catch (error) {
     if (!(error instanceof ApiRequestError && error.reason === 'INVALID')) throw error
 
-    const found = findBucketErrors(error.details.cause ?? '', error.message)
+    const found = findBucketErrors(error.details)
     const isHidden = (field: string) => (field === 'endpoint' || field === 'region') && !examples[field]
     if (found === null || Object.keys(found).some(isHidden)) throw error
     return found

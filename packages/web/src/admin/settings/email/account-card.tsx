@@ -165,11 +165,9 @@ async function saveAccount(draft: AccountDraft, saved: SavedAccount): Promise<Fi
   try {
     await saveStoreSettings({ mail: account })
   } catch (error) {
-    const isRejected =
-      error instanceof ApiRequestError && error.reason === 'INVALID' && error.message.startsWith('mail')
-    if (!isRejected) throw error
+    if (!(error instanceof ApiRequestError && error.reason === 'INVALID' && error.details.cause)) throw error
 
-    const { field, message } = explainMailError(error.message, account.host)
+    const [field, message] = explainMailError(error.details.cause, error.message, account.host)
     return { [field]: message }
   }
 

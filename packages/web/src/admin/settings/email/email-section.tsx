@@ -1,6 +1,6 @@
 import type { EmailKind, EmailPreview } from '@bazaar/contract'
 import { useEffect, useState } from 'preact/hooks'
-import { apiGet, catchApiError } from '../../../shared/api.ts'
+import { type ApiRequestError, apiGet, catchApiError } from '../../../shared/api.ts'
 import { language, t } from '../../../shared/i18n.ts'
 import { useAction } from '../../../shared/ui/hooks.ts'
 import { alerts, refreshAlerts } from '../../state/alerts.ts'
@@ -54,7 +54,7 @@ function SendingCard({ mail, onEdit }: { mail: NonNullable<OwnerSettings['mail']
   const [result, setResult] = useState<TestResult | null>(null)
   const hasFailedEmails = alerts.value.some(({ kind }) => kind === 'email-failed')
   const problem =
-    result?.isSent === false ? result.message : mail.trouble && explainMailError(mail.trouble, mail.host).message
+    result?.isSent === false ? result.message : mail.trouble && explainMailError(mail.cause, mail.trouble, mail.host)[1]
 
   const sendTest = async () => {
     setResult(null)
@@ -70,8 +70,7 @@ function SendingCard({ mail, onEdit }: { mail: NonNullable<OwnerSettings['mail']
     setSending(false)
 
     if (error === null) return void loadStoreSettings()
-    const message = error.reason === 'UNREACHABLE' ? error.message : explainMailError(error.message, mail.host).message
-    setResult({ isSent: false, message })
+    setResult({ isSent: false, message: explainTestError(error, mail.host) })
   }
 
   const badge = problem ? <Badge tone="warn">{t('Problem')}</Badge> : <Badge tone="open">{t('Connected')}</Badge>
@@ -97,6 +96,11 @@ function SendingCard({ mail, onEdit }: { mail: NonNullable<OwnerSettings['mail']
       {hasFailedEmails && <ResendRow />}
     </Card>
   )
+}
+
+function explainTestError({ reason, message, details }: ApiRequestError, host: string): string {
+  if (reason === 'STORE_CLOSED') return t('This shop is paused, so it isn’t sending emails.')
+  return details.cause ? explainMailError(details.cause, message, host)[1] : message
 }
 
 function ResendRow() {

@@ -1,9 +1,10 @@
 /** The owner's unsaved changes. They survive a reload and a visit to another screen. */
+import type { SettingsErrorCause } from '@bazaar/contract'
 import { computed, signal } from '@preact/signals'
 import { ApiRequestError } from '../../../shared/api.ts'
 import { t } from '../../../shared/i18n.ts'
 import { persistedSignal } from '../../../shared/storage.ts'
-import { describeTaxCodeError } from '../../ui/error-messages.ts'
+import { describeTaxCodeError, findAdvice } from '../../ui/error-messages.ts'
 import {
   type FieldErrors,
   type FormValues,
@@ -132,12 +133,14 @@ function updateDrafts(update: (name: SettingName, draft: AnyDraft) => AnyDraft |
 function toFieldErrors(error: unknown): FieldErrors {
   if (!(error instanceof ApiRequestError && error.reason === 'INVALID')) throw error
 
-  // Turning on Stripe Tax is the only change here that the server tries with the saved key.
-  if (error.details.cause === 'tax-code') return { stripeTax: describeTaxCodeError(error) }
-  if (error.message.startsWith('key ')) return { stripeTax: explainStripeRejection(error.message) }
-  if (error.message.startsWith('currency must stay')) {
-    return { currency: t('Someone else has already chosen the currency. Discard your changes to see it.') }
+  const errorsByCause: Record<SettingsErrorCause | 'tax-code', FieldErrors> = {
+    // Turning on Stripe Tax is the only change here that the server tries with the saved key.
+    'key-rejected': { stripeTax: explainStripeRejection(error) },
+    'tax-code': { stripeTax: describeTaxCodeError(error) },
+    'currency-locked': { currency: t('Someone else has already chosen the currency. Discard your changes to see it.') },
   }
 
+  const errors = findAdvice(errorsByCause, error.details.cause)
+  if (errors !== undefined) return errors
   throw error
 }

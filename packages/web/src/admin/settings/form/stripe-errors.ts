@@ -1,8 +1,9 @@
+import type { ApiRequestError } from '../../../shared/api.ts'
 import { t } from '../../../shared/i18n.ts'
 
-/** Rewords the server's message about a key that Stripe didn't accept. Stripe's own reason stays in English. */
-export function explainStripeRejection(message: string): string {
-  const permissions = /^key lacks these permissions: (.*?);/.exec(message)?.[1]
+/** Explains why Stripe didn't accept a key. Stripe's own reason stays in English. */
+export function explainStripeRejection({ message, details }: ApiRequestError): string {
+  const permissions = details.permissions?.map(name => `"${name}"`).join(', ')
   if (permissions !== undefined) {
     return t('This key is missing permissions: {permissions}. Add them in Stripe, then try again.', { permissions })
   }

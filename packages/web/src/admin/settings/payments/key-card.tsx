@@ -1,3 +1,4 @@
+import type { SettingsErrorCause } from '@bazaar/contract'
 import { useState } from 'preact/hooks'
 import { catchApiError } from '../../../shared/api.ts'
 import { t } from '../../../shared/i18n.ts'
@@ -45,8 +46,8 @@ export function KeyCard({ store, wantedMode, onClose }: KeyCardProps) {
     setStep('typing')
 
     if (failure === null) return
-    const isRejected = failure.reason === 'INVALID' && failure.message.startsWith('key ')
-    setError(isRejected ? explainStripeRejection(failure.message) : getErrorMessages(failure).join(' '))
+    const isRejected = failure.details.cause === ('key-rejected' satisfies SettingsErrorCause)
+    setError(isRejected ? explainStripeRejection(failure) : getErrorMessages(failure).join(' '))
   }
 
   const submit = (event: SubmitEvent) => {
