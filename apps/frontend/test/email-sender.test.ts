@@ -85,6 +85,15 @@ t.test('a confirmation overtakes 500 waiting messages and refund emails, also on
   t.equal(server.listEmailsTo('501@example.org').length, 1)
 })
 
+t.test("confirmations that are deferred again and again don't keep a refund email waiting", async t => {
+  const { server, outbox, runRounds } = await setUp(t, 3)
+  server.rejectRecipient = address => (address === '4@example.org' ? null : '451 4.7.1 Try again later')
+  await runRounds(1)
+
+  await outbox.update([{ number: 4, edit: () => [createQueuedEmail('refunded', 0)] }])
+  t.equal(await runRounds(2), 'queued queued queued sent')
+})
+
 t.test("a message yields to its own order's confirmation, and outlasts the order's cancellation", async t => {
   const { order, outbox, runRounds } = await setUp(t, 1)
   await outbox.update([{ number: 1, edit: emails => [message, ...emails] }])
