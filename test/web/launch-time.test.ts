@@ -69,4 +69,29 @@ t.test("a city sets the time zone, which also applies to a product's unsaved lau
   t.hasStrict(await shop.requestOrThrow('GET', '/listings?name=BOWL'), [{ opens: '2099-05-01T17:00:00.000Z' }])
 })
 
+t.test('a half-typed launch time still counts after a visit to another screen, until it is removed', async t => {
+  for (const view of ['settings/store', 'products/BOWL']) {
+    await openAdmin(view)
+    await page.reload()
+    await field.press('Backspace')
+    await openAdmin('settings/payments')
+    await field.waitFor({ state: 'detached' })
+    await openAdmin(view)
+    await field.press('Tab')
+    await press('Save')
+    await page
+      .locator('[aria-invalid]:focus')
+      .or(page.getByText(/^\w+ saved\.$/))
+      .waitFor()
+    if (!t.equal(await field.getAttribute('aria-invalid'), 'true', view)) return
+
+    await press('Remove the unfinished time')
+    await press('Save')
+    await page.getByText(/^\w+ saved\.$/).waitFor()
+  }
+
+  t.hasStrict(await readStore(), { state: 'open', opens: null })
+  t.hasStrict(await shop.requestOrThrow('GET', '/listings?name=BOWL'), [{ opens: null }])
+})
+
 t.test('the pages logged no errors', async t => t.strictSame(browserErrors, []))
