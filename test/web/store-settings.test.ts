@@ -217,11 +217,12 @@ t.test("the header's preview follows the branding settings, and looks like the s
   await page.getByRole('switch', { name: 'Show the store’s name' }).uncheck()
   await page.getByLabel(/^Appearance/).selectOption('Dark')
   await page.getByLabel(/^Product photos/).selectOption('Show them whole')
-  t.hasStrict(await readLook(previews), { outline: null, name: '' })
+  t.strictSame(await page.locator('.header-preview > small').allInnerTexts(), ['Light (not in use)', 'Dark'])
+  t.hasStrict(await readLook(previews.last()), { outline: null, name: '' })
 
   await save()
   t.hasStrict(await read('/store'), { showsName: false, appearance: 'dark', photoFit: 'whole' })
-  await assertSameLook(previews, 'light')
+  await assertSameLook(previews.last(), 'light')
 })
 
 t.test('the email account explains a wrong password, and keeps the saved one only for the same server', async t => {

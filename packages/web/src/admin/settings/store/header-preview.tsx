@@ -1,5 +1,6 @@
 import type { BrandImage } from '@bazaar/contract'
-import { adjustAccent, type ColorScheme, defaultAccentColor } from '@bazaar/contract/store/color'
+import { adjustAccent, defaultAccentColor } from '@bazaar/contract/store/color'
+import { Fragment } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { t } from '../../../shared/i18n.ts'
 import { StoreLogo } from '../../../shared/store-logo.tsx'
@@ -7,25 +8,32 @@ import { getFormValues } from '../form/drafts.ts'
 import { parseColor } from '../form/form-values.ts'
 import type { SectionProps } from '../form/store-settings.ts'
 
-/** The storefront's header with the unsaved changes, in each color scheme that customers can get. */
+const schemes = [
+  ['light', t('Light')],
+  ['dark', t('Dark')],
+] as const
+
+/** The storefront's header with the unsaved changes, in light and dark. */
 export function HeaderPreview({ store }: SectionProps) {
   const { name, showsName, appearance, accentColor } = getFormValues(store)
   const logo = useMeasuredImage(store.logo)
   const accent = parseColor(accentColor.trim() || defaultAccentColor) ?? store.accentColor
-  const schemes: ColorScheme[] = appearance === 'auto' ? ['light', 'dark'] : [appearance]
 
   return (
     <div class="header-preview" role="img" aria-label={t('Preview of your store’s header')}>
-      {schemes.map(scheme => (
-        <div key={scheme} class={`row ${scheme}`}>
-          <span class="row">
-            {logo && <StoreLogo logo={logo} alt="" isOutlined={appearance === 'auto'} />}
-            {(showsName || !logo) && <b>{name.trim() || t('Shop')}</b>}
-          </span>
-          <span class="row preview-cart">
-            {t('Cart')} <span style={{ background: adjustAccent(accent, scheme) }}>1</span>
-          </span>
-        </div>
+      {schemes.map(([scheme, label]) => (
+        <Fragment key={scheme}>
+          <small>{['auto', scheme].includes(appearance) ? label : t('{scheme} (not in use)', { scheme: label })}</small>
+          <div class={`row ${scheme}`}>
+            <span class="row">
+              {logo && <StoreLogo logo={logo} alt="" isOutlined={appearance === 'auto'} />}
+              {(showsName || !logo) && <b>{name.trim() || t('Shop')}</b>}
+            </span>
+            <span class="row preview-cart">
+              {t('Cart')} <span style={{ background: adjustAccent(accent, scheme) }}>1</span>
+            </span>
+          </div>
+        </Fragment>
       ))}
     </div>
   )
