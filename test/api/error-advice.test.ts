@@ -57,8 +57,26 @@ t.test("an email account's problem is explained at the field that causes it", as
   Object.assign(server.refusals, { STARTTLS: '502 not implemented' })
   assertShape(t, await explain('ssl.example.com'), ['port', /secure connection/], 'STARTTLS is rejected')
 
+  Object.assign(server.refusals, { EHLO: '550 Unknown domain', HELO: '550 Unknown domain' })
+  for (const host of ['127.0.0.1', 'ssl.example.com']) {
+    assertShape(t, await explain(host), ['from', /reported a problem: .*550 Unknown domain$/], 'the shop is refused')
+  }
+
   server.stop()
   assertShape(t, await explain('ssl.example.com'), ['host', /^Can’t reach ssl/], "the server's name doesn't matter")
+})
+
+t.test('a server that hangs up is a TLS problem only during the handshake', async t => {
+  const findCause = async (server: Server, secure: boolean) =>
+    createTransport({ host: '127.0.0.1', port: await listen(t, server), secure })
+      .verify()
+      .catch(findMailErrorCause)
+
+  const closing = createServer(socket => socket.once('data', () => socket.end()))
+  t.equal(await findCause(closing, true), 'tls-failed')
+
+  const resetting = createServer(socket => socket.once('data', () => socket.resetAndDestroy()).write('220 ready\r\n'))
+  t.equal(await findCause(resetting, false), 'unreachable')
 })
 
 t.test('a rejected email gets advice, or else the reply is quoted', async t => {

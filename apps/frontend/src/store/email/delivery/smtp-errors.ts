@@ -58,13 +58,19 @@ export function classifySmtpError(error: unknown): EmailFailure {
 
 /** Like `classifySmtpError`, but also tells apart the ways in which a connection fails. */
 export function findMailErrorCause(error: unknown): MailErrorCause {
-  const { code, originalCode = '', syscall, timeoutType } = error as SmtpError
+  const { code, originalCode = '', syscall, timeoutType, responseCode = 0 } = error as SmtpError
 
   if (['ENOTFOUND', 'EAI_AGAIN', 'ENODATA'].includes(originalCode)) return 'unknown-host'
   if (timeoutType === 'CONNECT_TIMEOUT') return 'connect-timeout'
   if (originalCode === 'ETIMEDOUT' && syscall === 'connect') return 'connect-timeout'
   if (code === 'ETLS' || timeoutType === 'UPGRADE_TIMEOUT' || tlsCodePattern.test(originalCode)) return 'tls-failed'
-  return findReason(error as SmtpError)
+
+  // If the server hangs up during the TLS handshake, Node reports a reset that names no system call.
+  if (originalCode === 'ECONNRESET' && syscall === undefined) return 'tls-failed'
+
+  // A server that refuses the shop before it signs in has been reached, and only its reply says what to correct.
+  const reason = findReason(error as SmtpError)
+  return reason === 'unreachable' && responseCode >= 500 ? 'message-rejected' : reason
 }
 
 /** Whether the failure would hit every email, so that the queue has to wait. */
