@@ -380,7 +380,7 @@ t.test('a batch, an import, and a pickup ask about orders with a missing item', 
   await store.requestOrThrow('PATCH', `/orders/${waitingPickup.number}`, { data: { missing: 'TEE' } })
   await page.getByText('Tour T-Shirt, L is missing').first().waitFor()
   await clickButton('Mark 2 as shipped')
-  t.equal(await question.getByRole('paragraph').textContent(), `#${waiting.number} · Tour T-Shirt, L`)
+  t.equal(await question.getByRole('paragraph').first().textContent(), `#${waiting.number} · Tour T-Shirt, L`)
   await clickButton('Skip 1 order')
   await page.getByText('1 order marked as shipped.').waitFor()
   t.hasStrict(await store.getOrder(complete.number), { packed: true })
