@@ -16,10 +16,10 @@ import {
   getCurrencySymbol,
   toShopDate,
 } from '../src/admin/state/format.ts'
-import { shopTimeZone } from '../src/admin/state/time-zone.ts'
+import { shopTimeZone, today } from '../src/admin/state/time-zone.ts'
 import { listCountries } from '../src/admin/ui/addresses.ts'
 import { browserRegion, chosenCountry, formatStorePrice, storefrontInfo } from '../src/storefront/state/store-info.ts'
-import { openAdmin } from './fixtures/admin.ts'
+import { nowMs, openAdmin } from './fixtures/admin.ts'
 
 t.beforeEach(() => openAdmin())
 
@@ -137,4 +137,17 @@ t.test('a summary names up to three countries, or three that are left out, and o
   ]) {
     t.equal(summarizeCountries(codes), summary)
   }
+})
+
+t.test('today follows a change of time zone at once, unless a wrong clock has put the change in the future', t => {
+  const getTodayWithChangeAt = (since: number) => {
+    const chosenZone = { name: 'Pacific/Auckland', since, before: 'UTC' }
+    clusterStatus.value = { replicas: [{ role: 'leader', chosenZone }] } as never
+    return today.value
+  }
+
+  t.equal(getTodayWithChangeAt(nowMs + 900), '2026-12-21', "before the next tick of the page's clock")
+  t.equal(getTodayWithChangeAt(Date.parse('2026-12-01')), '2026-12-21')
+  t.equal(getTodayWithChangeAt(Date.parse('2030-01-01')), '2026-12-20')
+  t.end()
 })

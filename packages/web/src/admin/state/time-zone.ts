@@ -1,4 +1,4 @@
-import { getSystemTimeZone, type ShopTimeZone, toLocalDate } from '@bazaar/contract/util/days'
+import { getSystemTimeZone, isChosenTimeZone, type ShopTimeZone, toLocalDate } from '@bazaar/contract/util/days'
 import { computed, effect, signal } from '@preact/signals'
 import { serverNow } from '../../shared/clock.ts'
 import { preferredReplica } from './cluster-status.ts'
@@ -15,4 +15,12 @@ effect(() => {
 /** The shop's time zone, which decides when a day begins. Until it has loaded, this is the browser's time zone. */
 export const shopTimeZone = computed<ShopTimeZone>(() => JSON.parse(timeZoneJson.value))
 
-export const today = computed(() => toLocalDate(serverNow.value, shopTimeZone.value))
+/** How far `serverNow` can be behind the server. A change of zone that is further ahead was dated by a wrong clock. */
+const maxClockLagMs = 60_000
+
+export const today = computed(() => {
+  const zone = shopTimeZone.value
+  const now = serverNow.value
+  const hasJustChanged = isChosenTimeZone(zone) && zone.since > now && zone.since - now < maxClockLagMs
+  return toLocalDate(hasJustChanged ? zone.since : now, zone)
+})
