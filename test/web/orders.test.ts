@@ -336,6 +336,25 @@ t.test("a refund sends what its button says after refunds in Stripe's Dashboard"
   await badge.waitFor({ state: 'detached' })
 })
 
+t.test('a dialog says so if a colleague ships the order while Stripe is being read', async t => {
+  for (const name of ['cancel', 'refund']) {
+    const order = await buyConfirmed()
+    await page.route(
+      '**/settle',
+      async route => {
+        await store.requestOrThrow('PATCH', `/orders/${order.number}`, { packed: true })
+        await route.continue()
+      },
+      { times: 1 },
+    )
+
+    await openOrder(order, name)
+    await dialog.locator('[type=submit]').waitFor()
+    t.match(await dialog.textContent(), 'This order changed from “To ship” to “Shipped” in the meantime.', name)
+    await confirm(name === 'cancel' ? 'Keep order' : 'Cancel')
+  }
+})
+
 t.test('while Stripe is down, only a refund by another method is recorded', async t => {
   const order = await buyConfirmed()
   stripe.rule = () => refusal(500, 'Something went wrong.')

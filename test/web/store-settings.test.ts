@@ -333,7 +333,7 @@ t.test('an online order shows its shipping address and can be refunded in part o
   t.equal(getRefundedCents(order), 390)
 
   await click('Cancel order')
-  await dialog.getByRole('heading', { name: `Cancel order #${order.number}?` }).waitFor()
+  await dialog.getByRole('button', { name: 'Cancel and refund €35.00' }).waitFor()
 
   // Someone ships the order first, so the owner is about to confirm based on an outdated state.
   await changeOrder(order.number, { packed: true })

@@ -11,7 +11,7 @@ import { Dialog, DialogActions } from '../ui/dialog.tsx'
 import { getErrorMessages } from '../ui/error-messages.ts'
 import { Notice } from '../ui/layout.tsx'
 import { cachedOrders } from './order-cache.ts'
-import { explainingConflicts } from './order-updates.ts'
+import { assertSameStatus, explainingConflicts } from './order-updates.ts'
 
 /** The last segment of a dialog's URL, as in `#orders/7/refund`. */
 export type DialogName =
@@ -43,7 +43,7 @@ export interface DialogState {
   readonly isBusy: boolean
   readonly error: ApiRequestError | null
   readonly close: () => void
-  /** Shows the order that `load` returns, or else its error. */
+  /** Shows the order that `load` returns, or else its error. If the order's status has changed, it says so. */
   readonly reload: (load: () => Promise<OrderWithBuyer>) => Promise<unknown>
   /** Closes the dialog if the action succeeds. */
   readonly submit: (action: () => Promise<unknown>) => Promise<void>
@@ -54,7 +54,13 @@ export function useDialogState(latest: OrderWithBuyer): DialogState {
   const [name] = useState(route.peek().action)
   const { run, isBusy, error } = useAction()
   const close = () => closeDialog(order.number, name)
-  const reload = (load: () => Promise<OrderWithBuyer>) => run(async () => setOrder(await load()))
+
+  const reload = (load: () => Promise<OrderWithBuyer>) =>
+    run(async () => {
+      const loaded = await load()
+      setOrder(loaded)
+      assertSameStatus(order, loaded)
+    })
 
   const submit = async (action: () => Promise<unknown>) => {
     const succeeded = await run(() => explainingConflicts(order, action))
