@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs'
+import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { toFlagName } from '@bazaar/contract'
 import { CloudAssembly } from 'aws-cdk-lib/cx-api'
@@ -12,6 +12,9 @@ const { readChoices, readImageId } = await import('../lib/deploy/deployed-choice
 const { readSignInCode } = await import('../lib/sign-in.ts')
 const accountId = '123456789012'
 const otherVolume = { dataVolume: 'vol-0000000a', zone: 'us-east-1e' }
+
+const home = createTempDirectory()
+process.env.HOME = home
 
 function createAccount() {
   const account = new FakeAccount()
@@ -343,4 +346,17 @@ t.test('a saved misspelled key blocks a deployment, but leaves a stack for cdk d
     const { errors } = await synthesize({ startedBy })
     t.match(errors, /^unknown context key order; did you mean orders\?\n.*cdk\.context\.json/, startedBy)
   }
+})
+
+t.test('with a global cdk, a misspelled key stops cdk destroy unless a file has it', async t => {
+  createAccount()
+  const options = { startedBy: 'global', context: { stak: 'Test' } }
+  const message = 'unknown context key stak; did you mean stack?'
+
+  t.equal((await synthesize(options).catch(error => error)).message, message)
+
+  const settingsFile = join(home, '.cdk.json')
+  t.teardown(() => rmSync(settingsFile))
+  writeFileSync(settingsFile, JSON.stringify({ context: options.context }))
+  t.equal((await synthesize(options)).errors.split('\n')[0], message, 'a saved key leaves a stack to destroy')
 })
