@@ -156,6 +156,11 @@ t.test('the summary marks the items of an order that was refunded in full withou
   t.equal(summarize(60, [{ ...ticket, returned: 2 }, guestPass]), 'Guest pass')
 })
 
+t.test('the summary doesn’t count a chargeback as a refund', async t => {
+  const lines = [{ name: 'Ticket', price: 30, quantity: 2, returned: 0 }]
+  t.equal(summarizeLines(createOrder({ amount: 60, chargedBack: 55 }, { lines, refunded: 5 })), '2 × Ticket')
+})
+
 t.test('the read of Stripe is skipped on an older server, but not after another error', async t => {
   const data = createOrder()
   mockApi(createFailure('NOT_FOUND', {}, 404), { data })

@@ -70,7 +70,7 @@ const formatUnits = (title: string, units: number): string => (units > 1 ? `${un
 /** Once an order is shipped or ready, a full refund in Stripe's Dashboard neither cancels it nor records a return. */
 function isRefundedWithoutReturn(order: OrderDetails): boolean {
   const hasPaidItems = order.lines.some(({ price, quantity, returned }) => price > 0 && returned < quantity)
-  return hasPaidItems && sumIssuedRefunds(order) > 0 && getRefundableAmount(order) === 0
+  return hasPaidItems && sumIssuedRefunds(order) > 0 && getRefundableAmount(order) === 0 && !order.payment?.chargedBack
 }
 
 /** Lists what the customer keeps. If that's nothing, it lists what they had ordered, marked as taken back. */
