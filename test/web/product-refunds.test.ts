@@ -1,3 +1,4 @@
+import { dayMs } from '@bazaar/contract/util/days'
 import type { Page } from 'playwright-core'
 import t, { type Test } from 'tap'
 import { browserErrors, findAccessibilityViolations, launchBrowser, openPage } from '../support/browser.ts'
@@ -195,6 +196,32 @@ t.test('a run whose tab closes after any step pays and emails each order once wh
     t.strictSame(await countNews(orders), [1, 1])
     t.equal(await store.getStock(sku), 97)
   }
+})
+
+t.test('the last message is offered again for 30 days, and only for a run that shares an order with it', async t => {
+  const [sku] = await addConcert('Weekly')
+  await order({ [sku]: 1 })
+  const disputed = await order({ [sku]: 1 })
+  stripe.openDispute(disputed.page)
+  await store.reconcile()
+
+  const page = await openPreview(t, sku)
+  await page.getByLabel('Make the product a draft').uncheck()
+  await confirm(page)
+  await readResult(page)
+  await order({ [sku]: 1 })
+
+  const readMessage = async (daysLater: number, includesDisputed: boolean) => {
+    await page.clock.setSystemTime(Date.now() + daysLater * dayMs)
+    await page.reload()
+    await page.getByRole('checkbox', { name: `Select order #${disputed.number}` }).setChecked(includesDisputed)
+    await click(page, 'Refund')
+    return page.getByLabel('Message to the buyers').inputValue()
+  }
+
+  t.equal(await readMessage(0, false), '')
+  t.equal(await readMessage(29, true), news)
+  t.equal(await readMessage(31, true), '')
 })
 
 t.test('a colleague who may only handle orders runs it at the same time, and nobody is paid twice', async t => {

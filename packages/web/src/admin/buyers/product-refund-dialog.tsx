@@ -1,3 +1,4 @@
+import { dayMs } from '@bazaar/contract/util/days'
 import { useEffect, useState } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
 import { persistedSignal, safeLocalStorage } from '../../shared/storage.ts'
@@ -5,6 +6,7 @@ import { useAction } from '../../shared/ui/hooks.ts'
 import { MessageComposer, useMessageDraft } from '../orders/message-composer.tsx'
 import { sendMessage } from '../orders/messages.ts'
 import { ActionError } from '../orders/order-dialog.tsx'
+import { isOnlineOrder } from '../orders/order-helpers.ts'
 import { changeProducts } from '../products/bulk-changes.ts'
 import type { ProductGroup } from '../products/store-order.ts'
 import { refreshAlerts } from '../state/alerts.ts'
@@ -21,7 +23,10 @@ import { type ProductRefundOutcome, RefundResult } from './refund-result.tsx'
 import { refundProduct } from './refund-run.ts'
 
 /** A repeated run starts with the same message, because an order would get a retyped one again if it differed. */
-const lastMessage = persistedSignal('refund-message', { skus: '', text: '' }, safeLocalStorage)
+const lastRun = persistedSignal('refund-run', { skus: '', orders: [] as number[], text: '', at: 0 }, safeLocalStorage)
+
+/** Long enough for a bank debit to clear. An order that needs a look may be part of every later run. */
+const repeatWindowMs = 30 * dayMs
 
 interface ProductRefundDialogProps {
   product: ProductGroup
@@ -35,8 +40,9 @@ interface ProductRefundDialogProps {
 export function ProductRefundDialog({ product, skus, rows, onClose }: ProductRefundDialogProps) {
   const ready = selectByStatus(rows, 'ready')
   const recipients = listOrderNumbers(rows.filter(({ plan }) => plan.status !== 'unpaid'))
-  const last = lastMessage.peek()
-  const message = useMessageDraft(recipients, last.skus === skus.join('\n') ? last.text : '')
+  const onlineOrders = listOrderNumbers(rows.filter(({ order }) => isOnlineOrder(order)))
+  const [repeatedRun] = useState(() => findRepeatedRun(skus, onlineOrders))
+  const message = useMessageDraft(recipients, repeatedRun?.text)
   const [wantsDraft, setWantsDraft] = useState(true)
   const offersDraft = canMakeDraft(product, skus)
 
@@ -50,7 +56,8 @@ export function ProductRefundDialog({ product, skus, rows, onClose }: ProductRef
   const start = async () => {
     const controller = new AbortController()
     setStopper(controller)
-    lastMessage.value = { skus: skus.join('\n'), text: message.text }
+    const orders = [...new Set(onlineOrders.concat(repeatedRun?.orders ?? []))]
+    lastRun.value = { skus: skus.join('\n'), orders, text: message.text, at: Date.now() }
     if (offersDraft && wantsDraft) await makeDraft(product)
 
     // A repeated run leaves out the orders that are already refunded, so all messages are queued before any refund.
@@ -118,6 +125,12 @@ export function ProductRefundDialog({ product, skus, rows, onClose }: ProductRef
       </div>
     </Dialog>
   )
+}
+
+function findRepeatedRun(skus: readonly string[], orders: readonly number[]) {
+  const last = lastRun.peek()
+  const isRecent = Date.now() - last.at < repeatWindowMs
+  return isRecent && last.skus === skus.join('\n') && orders.some(number => last.orders.includes(number)) ? last : null
 }
 
 function canMakeDraft({ listing }: ProductGroup, skus: readonly string[]): boolean {
