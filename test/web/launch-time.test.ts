@@ -94,4 +94,28 @@ t.test('a half-typed launch time still counts after a visit to another screen, u
   t.hasStrict(await shop.requestOrThrow('GET', '/listings?name=BOWL'), [{ opens: null }])
 })
 
+t.test("a new time zone doesn't conflict with an unsaved launch time, but a colleague's launch time does", async t => {
+  const save = async () => {
+    await press('Save')
+    return page.getByText(/^Settings saved|Someone else just changed/).innerText()
+  }
+
+  await shop.requestOrThrow('PUT', '/store', { opens: '2099-05-01T09:00Z' })
+  await openAdmin('settings/store')
+  await page.reload()
+  await field.fill('2099-06-01T18:00')
+  await shop.requestOrThrow('PUT', '/clock', { timeZone: 'Europe/Berlin' })
+  await page.getByLabel('Launch time (Europe/Berlin)').waitFor()
+  t.equal(await save(), 'Settings saved.')
+  t.hasStrict(await readStore(), { opens: '2099-06-01T16:00:00.000Z' })
+
+  await page.reload()
+  await field.fill('2099-07-01T18:00')
+  await shop.requestOrThrow('PUT', '/store', { opens: '2099-08-01T09:00Z' })
+  t.match(await save(), 'Someone else just changed: Launch time.')
+  await press('Save')
+  await page.getByText('Settings saved.').waitFor()
+  t.hasStrict(await readStore(), { opens: '2099-07-01T16:00:00.000Z' })
+})
+
 t.test('the pages logged no errors', async t => t.strictSame(browserErrors, []))

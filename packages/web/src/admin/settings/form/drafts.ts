@@ -40,6 +40,9 @@ export function getFormValues(store: OwnerSettings): FormValues {
   return { ...toFormValues(store), ...getEditedValues(drafts.value) }
 }
 
+/** The values for `seen`. The launch time is a moment here, because its text changes with the shop's time zone. */
+const toSeenValues = (store: OwnerSettings): FormValues => ({ ...toFormValues(store), opens: store.opens ?? '' })
+
 /** `basis` is the value that was edited. Pass it if the saved one may have changed since, as behind a dialog. */
 export function setDraft<Name extends SettingName>(
   name: Name,
@@ -47,8 +50,9 @@ export function setDraft<Name extends SettingName>(
   basis?: FormValues[Name],
 ): void {
   const { [name]: existingDraft, ...otherDrafts } = drafts.peek()
-  const saved = toFormValues(storeSettings.peek() as OwnerSettings)[name]
-  const seen = existingDraft?.seen ?? basis ?? saved
+  const store = storeSettings.peek() as OwnerSettings
+  const saved = toFormValues(store)[name]
+  const seen = existingDraft?.seen ?? basis ?? toSeenValues(store)[name]
   drafts.value = isDeepEqual(value, saved) ? otherDrafts : { ...otherDrafts, [name]: { now: value, seen } }
 
   const otherErrors = Object.entries(fieldErrors.peek()).filter(([path]) => getSettingName(path) !== name)
@@ -92,10 +96,10 @@ export async function saveDrafts(isRequired: (name: SettingName) => boolean): Pr
   }
 
   // Keep the edits that were made during the request, because they aren't saved yet.
-  const savedValues = toFormValues(storeSettings.peek() as OwnerSettings)
+  const seenValues = toSeenValues(storeSettings.peek() as OwnerSettings)
   updateDrafts((name, draft) => {
     if (edits[name] === undefined) return draft
-    return isDeepEqual(draft.now, edits[name].now) ? null : { now: draft.now, seen: savedValues[name] }
+    return isDeepEqual(draft.now, edits[name].now) ? null : { now: draft.now, seen: seenValues[name] }
   })
 
   return true
@@ -106,13 +110,15 @@ export async function saveDrafts(isRequired: (name: SettingName) => boolean): Pr
  * All shipping rates count as one setting, and so do all legal pages.
  */
 async function requireNoConflicts(edits: Drafts): Promise<void> {
-  const savedValues = toFormValues(await loadStoreSettings())
+  const store = await loadStoreSettings()
+  const savedValues = toFormValues(store)
+  const seenValues = toSeenValues(store)
   const conflicts = (Object.keys(edits) as SettingName[]).filter(
-    name => ![edits[name]?.seen, edits[name]?.now].some(value => isDeepEqual(value, savedValues[name])),
+    name => !isDeepEqual(edits[name]?.seen, seenValues[name]) && !isDeepEqual(edits[name]?.now, savedValues[name]),
   )
   if (conflicts.length === 0) return
 
-  updateDrafts((name, draft) => (conflicts.includes(name) ? { now: draft.now, seen: savedValues[name] } : draft))
+  updateDrafts((name, draft) => (conflicts.includes(name) ? { now: draft.now, seen: seenValues[name] } : draft))
 
   const fields = [...new Set(conflicts.map(name => settingInfo[name].label))].join(', ')
   const message = t('Someone else just changed: {fields}. Save again to keep your version, or discard to see theirs.', {
