@@ -80,7 +80,7 @@ function OrderTable() {
           <span>{t('Order')}</span>
           <span>{t('Customer')}</span>
           <span class="what">{t('Items')}</span>
-          <span>{t('Date')}</span>
+          <span class="date">{t('Date')}</span>
           <span>{t('Status')}</span>
           <span class="money">{t('Total')}</span>
         </div>
