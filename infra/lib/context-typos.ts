@@ -26,7 +26,10 @@ export function describeContextTypos(keys: readonly string[]): string[] {
 /** A globally installed `cdk` doesn't say which keys were passed, but those that are in none of its files were. */
 export function omitSavedKeys(keys: readonly string[]): string[] {
   const settingsFiles = [new URL('../cdk.json', import.meta.url), join(homedir(), '.cdk.json')].filter(existsSync)
-  const contexts = [readCdkContext(), ...settingsFiles.map(file => JSON.parse(readFileSync(file, 'utf8')).context)]
+
+  // Trimming removes a byte order mark, which the CDK accepts.
+  const settings = settingsFiles.map(file => JSON.parse(readFileSync(file, 'utf8').trim()))
+  const contexts = [readCdkContext(), ...settings.map(({ context }) => context)]
   return keys.filter(key => contexts.every(context => context?.[key] === undefined))
 }
 

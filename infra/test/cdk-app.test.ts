@@ -360,3 +360,11 @@ t.test('with a global cdk, a misspelled key stops cdk destroy unless a file has 
   writeFileSync(settingsFile, JSON.stringify({ context: options.context }))
   t.equal((await synthesize(options)).errors.split('\n')[0], message, 'a saved key leaves a stack to destroy')
 })
+
+t.test('a settings file may start with a byte order mark, which the CDK accepts', async t => {
+  createAccount()
+  const settingsFile = join(home, '.cdk.json')
+  t.teardown(() => rmSync(settingsFile))
+  writeFileSync(settingsFile, '\uFEFF{}')
+  t.equal((await synthesize({ startedBy: 'global' })).errors, '')
+})

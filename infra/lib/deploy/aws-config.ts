@@ -47,7 +47,7 @@ function addCdkSettings(flags: ConnectionOptions): ConnectionOptions {
 
 function readSettingsFile(path: string): ConnectionOptions {
   try {
-    return JSON.parse(readFileSync(path, 'utf8'))
+    return JSON.parse(readFileSync(path, 'utf8').trim())
   } catch (error) {
     throw new DeployError(`can't read ${path}: ${(error as Error).message}`)
   }
