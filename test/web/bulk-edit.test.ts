@@ -61,7 +61,7 @@ t.test('25 drafts get a launch time and become active in ten clicks, and none ca
   await page.keyboard.type('vase')
   await page.getByLabel('Select all').click()
   await click('Edit selected')
-  await dialog.getByLabel(/^Launch time/).click()
+  await dialog.getByLabel('Launch time (Asia/Tokyo)').click()
   await dialog.getByLabel(/^Launch time/).fill('2099-05-01T18:00')
   await dialog.getByLabel('Status').selectOption('Active')
   t.strictSame(await findAccessibilityViolations(page), [])

@@ -13,7 +13,9 @@ const page = await openPage(t, browser, `${shop.url}/shop#token=${shop.adminToke
 const press = (name: string) => pressButton(page.getByRole('button', { name, exact: true }))
 const openAdmin = (view: string) => page.goto(`${shop.url}/shop#${view}`)
 const readStore = () => shop.requestOrThrow('GET', '/store')
-const field = page.getByLabel('Launch time')
+
+// Until the shop's time zone has loaded, the field uses the browser's.
+const field = page.getByLabel(/^Launch time \((?!America\/New_York)/)
 
 t.test('a half-typed launch time keeps the first Stripe key from opening the store', async t => {
   await shop.requestOrThrow('PUT', '/store', { name: 'Pots', delivery: [{ title: 'Pickup', countries: [], price: 0 }] })

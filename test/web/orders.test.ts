@@ -257,6 +257,7 @@ t.test('canceling can pay the rest back without Stripe', async t => {
 t.test('a message is previewed, sent once, and shown in the timeline', async t => {
   const text = 'The <b>record</b> is a week late.'
   await openOrder(await buyProduct('Sam Sample'))
+  await page.getByRole('button', { name: 'Show 1 new order' }).click()
   await panel.getByRole('button', { name: 'Email customer' }).click()
   await dialog.getByRole('textbox').fill(text)
   await dialog.locator('.email-preview').getByText(text).waitFor()
@@ -283,7 +284,7 @@ t.test('a new order waits for a click, and has its buyer', async t => {
 })
 
 t.test("erasing points to the customer's other orders", async () => {
-  const second = await buyProduct('Jörg Weiss')
+  const second = await buyConfirmed('Jörg Weiss')
   await openOrder(discounted, 'erase')
   await dialog.getByRole('link', { name: `#${second.number}` }).click()
   await panel.getByRole('button', { name: 'Remove items' }).click()
@@ -301,8 +302,8 @@ t.test("erasing says so if the customer's other orders can't be loaded", async (
 })
 
 /** Recording the confirmation changes the order, and a dialog that was opened before would ask again. */
-async function buyConfirmed() {
-  const order = await buyProduct('Noor Haddad')
+async function buyConfirmed(name = 'Noor Haddad') {
+  const order = await buyProduct(name)
   await store.waitForOrder(order.number, 'to be confirmed', ({ payment }) => payment?.emailStatus !== undefined)
   return order
 }

@@ -51,10 +51,11 @@ async function addConcert(title: string): Promise<[standing: string, seated: str
 async function order(items: Record<string, number>, delivery = 'Door', payment: object = {}) {
   const lines = Object.entries(items).map(([name, quantity]) => ({ name, quantity }))
   const email = `buyer${++buyerCount}@example.org`
-  return {
-    email,
-    ...(await buy(store, stripe, { lines, delivery }, { email, name: `Buyer ${buyerCount}`, ...payment })),
-  }
+  const checkout = await buy(store, stripe, { lines, delivery }, { email, name: `Buyer ${buyerCount}`, ...payment })
+
+  // Recording the confirmation changes the order, and a run skips an order that changes while it is being refunded.
+  await store.waitForOrder(checkout.number, 'to be confirmed', ({ payment }) => payment?.emailStatus === 'sent')
+  return { email, ...checkout }
 }
 
 /** Each refund that Stripe has for an order, in cents. */
