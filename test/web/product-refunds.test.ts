@@ -199,23 +199,25 @@ t.test('a run whose tab closes after any step pays and emails each order once wh
   }
 })
 
-t.test('the last message is offered again for 30 days, and only for a run that shares an order with it', async t => {
+t.test('the last message is offered again for 30 days, unless all orders were placed after it', async t => {
   const [sku] = await addConcert('Weekly')
   await order({ [sku]: 1 })
-  const disputed = await order({ [sku]: 1 })
-  stripe.openDispute(disputed.page)
-  await store.reconcile()
+  const postponed = await order({ [sku]: 1 })
 
-  const page = await openPreview(t, sku)
+  const page = await openBuyers(t, sku)
+  const checkbox = page.getByRole('checkbox', { name: `Select order #${postponed.number}` })
+  await checkbox.uncheck()
+  await click(page, 'Refund')
+  await page.getByLabel('Message to the buyers').fill(news)
   await page.getByLabel('Make the product a draft').uncheck()
   await confirm(page)
   await readResult(page)
   await order({ [sku]: 1 })
 
-  const readMessage = async (daysLater: number, includesDisputed: boolean) => {
+  const readMessage = async (daysLater: number, includesPostponed: boolean) => {
     await page.clock.setSystemTime(Date.now() + daysLater * dayMs)
     await page.reload()
-    await page.getByRole('checkbox', { name: `Select order #${disputed.number}` }).setChecked(includesDisputed)
+    await checkbox.setChecked(includesPostponed)
     await click(page, 'Refund')
     return page.getByLabel('Message to the buyers').inputValue()
   }

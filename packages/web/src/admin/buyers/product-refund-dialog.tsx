@@ -23,7 +23,7 @@ import { type ProductRefundOutcome, RefundResult } from './refund-result.tsx'
 import { refundProduct } from './refund-run.ts'
 
 /** A repeated run starts with the same message, because an order would get a retyped one again if it differed. */
-const lastRun = persistedSignal('refund-run', { skus: '', orders: [] as number[], text: '', at: 0 }, safeLocalStorage)
+const lastRun = persistedSignal('refund-run', { skus: '', text: '', at: 0 }, safeLocalStorage)
 
 /** Long enough for a bank debit to clear. An order that needs a look may be part of every later run. */
 const repeatWindowMs = 30 * dayMs
@@ -40,9 +40,7 @@ interface ProductRefundDialogProps {
 export function ProductRefundDialog({ product, skus, rows, onClose }: ProductRefundDialogProps) {
   const ready = selectByStatus(rows, 'ready')
   const recipients = listOrderNumbers(rows.filter(({ plan }) => plan.status !== 'unpaid'))
-  const onlineOrders = listOrderNumbers(rows.filter(({ order }) => isOnlineOrder(order)))
-  const [repeatedRun] = useState(() => findRepeatedRun(skus, onlineOrders))
-  const message = useMessageDraft(recipients, repeatedRun?.text)
+  const message = useMessageDraft(recipients, getLastMessage(skus, rows))
   const [wantsDraft, setWantsDraft] = useState(true)
   const offersDraft = canMakeDraft(product, skus)
 
@@ -56,8 +54,7 @@ export function ProductRefundDialog({ product, skus, rows, onClose }: ProductRef
   const start = async () => {
     const controller = new AbortController()
     setStopper(controller)
-    const orders = [...new Set(onlineOrders.concat(repeatedRun?.orders ?? []))]
-    lastRun.value = { skus: skus.join('\n'), orders, text: message.text, at: Date.now() }
+    lastRun.value = { skus: skus.join('\n'), text: message.text, at: Date.now() }
     if (offersDraft && wantsDraft) await makeDraft(product)
 
     // A repeated run leaves out the orders that are already refunded, so all messages are queued before any refund.
@@ -127,10 +124,12 @@ export function ProductRefundDialog({ product, skus, rows, onClose }: ProductRef
   )
 }
 
-function findRepeatedRun(skus: readonly string[], orders: readonly number[]) {
+/** Returns an empty text unless this run continues the last one. */
+function getLastMessage(skus: readonly string[], rows: readonly ProductOrder[]): string {
   const last = lastRun.peek()
   const isRecent = Date.now() - last.at < repeatWindowMs
-  return isRecent && last.skus === skus.join('\n') && orders.some(number => last.orders.includes(number)) ? last : null
+  const hasEarlierOrder = rows.some(({ order }) => isOnlineOrder(order) && Date.parse(order.createdAt ?? '') <= last.at)
+  return isRecent && hasEarlierOrder && last.skus === skus.join('\n') ? last.text : ''
 }
 
 function canMakeDraft({ listing }: ProductGroup, skus: readonly string[]): boolean {
