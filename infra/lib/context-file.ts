@@ -5,7 +5,8 @@ import { fileURLToPath } from 'node:url'
 const contextFile = fileURLToPath(new URL('../cdk.context.json', import.meta.url))
 
 export function readCdkContext(): Record<string, unknown> {
-  return statSync(contextFile, { throwIfNoEntry: false }) ? JSON.parse(readFileSync(contextFile, 'utf8')) : {}
+  // Trimming removes a byte order mark.
+  return statSync(contextFile, { throwIfNoEntry: false }) ? JSON.parse(readFileSync(contextFile, 'utf8').trim()) : {}
 }
 
 /** Replaces the file with one that other users can't read, because it holds sign-in codes. The CDK keeps that mode. */
