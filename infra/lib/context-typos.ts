@@ -1,9 +1,5 @@
-import { existsSync, readFileSync } from 'node:fs'
-import { homedir } from 'node:os'
-import { join } from 'node:path'
 import { contextKeyDescriptions } from '@bazaar/cli/deploy'
 import { isWithinEditDistance } from '@bazaar/cli/terminal'
-import { readCdkContext } from './context-file.ts'
 
 const knownKeys = Object.keys(contextKeyDescriptions)
 
@@ -21,16 +17,6 @@ export function describeContextTypos(keys: readonly string[]): string[] {
     const similar = findSimilarKeys(key)
     return similar.length === 0 ? [] : `unknown context key ${key}; did you mean ${similar.join(' or ')}?`
   })
-}
-
-/** A globally installed `cdk` doesn't say which keys were passed, but those that are in none of its files were. */
-export function omitSavedKeys(keys: readonly string[]): string[] {
-  const settingsFiles = [new URL('../cdk.json', import.meta.url), join(homedir(), '.cdk.json')].filter(existsSync)
-
-  // Trimming removes a byte order mark, which the CDK accepts.
-  const settings = settingsFiles.map(file => JSON.parse(readFileSync(file, 'utf8').trim()))
-  const contexts = [readCdkContext(), ...settings.map(({ context }) => context)]
-  return keys.filter(key => contexts.every(context => context?.[key] === undefined))
 }
 
 function findSimilarKeys(key: string): string[] {

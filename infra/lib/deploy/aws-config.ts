@@ -1,12 +1,10 @@
 /** Signs in and connects by the CDK's rules, because the CDK doesn't share its credentials with the app. */
 import { existsSync, readFileSync } from 'node:fs'
-import { homedir } from 'node:os'
-import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import type { EC2ClientConfig } from '@aws-sdk/client-ec2'
 import { fromEnv, fromIni, fromNodeProviderChain } from '@aws-sdk/credential-providers'
 import { parseKnownFiles } from '@smithy/core/config'
 import { ProxyAgent } from 'proxy-agent'
+import { readCdkSettings } from './cdk-settings.ts'
 import { DeployError } from './error.ts'
 
 /** The CDK's `--profile`, `--proxy` and `--ca-bundle-path`. */
@@ -35,21 +33,12 @@ export async function loadAwsConfig(flags: ConnectionOptions): Promise<EC2Client
 /** Fills in the options that the CDK takes from its environment variables and settings files. */
 function addCdkSettings(flags: ConnectionOptions): ConnectionOptions {
   const { env } = process
-  const files = [join(homedir(), '.cdk.json'), fileURLToPath(new URL('../../cdk.json', import.meta.url))]
-  const saved: ConnectionOptions = Object.assign({}, ...files.filter(existsSync).map(readSettingsFile))
+  const saved: ConnectionOptions = Object.assign({}, ...readCdkSettings())
 
   return {
     profile: flags.profile ?? env.CDK_PROFILE ?? saved.profile,
     proxy: flags.proxy ?? env.CDK_PROXY ?? saved.proxy,
     caBundlePath: flags.caBundlePath ?? env.CDK_CA_BUNDLE_PATH ?? saved.caBundlePath,
-  }
-}
-
-function readSettingsFile(path: string): ConnectionOptions {
-  try {
-    return JSON.parse(readFileSync(path, 'utf8').trim())
-  } catch (error) {
-    throw new DeployError(`can't read ${path}: ${(error as Error).message}`)
   }
 }
 

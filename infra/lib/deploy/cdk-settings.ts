@@ -1,0 +1,30 @@
+/** Reads the CDK's settings files. */
+import { existsSync, readFileSync } from 'node:fs'
+import { homedir } from 'node:os'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { readCdkContext } from '../context-file.ts'
+import { DeployError } from './error.ts'
+
+type CdkSettings = Record<string, unknown> & { context?: Record<string, unknown> }
+
+/** Returns the user's settings and then the project's, which take precedence. */
+export function readCdkSettings(): CdkSettings[] {
+  const files = [join(homedir(), '.cdk.json'), fileURLToPath(new URL('../../cdk.json', import.meta.url))]
+  return files.filter(existsSync).map(readSettingsFile)
+}
+
+/** Leaves the context keys from the command line, which a globally installed `cdk` doesn't list separately. */
+export function omitSavedKeys(keys: readonly string[]): string[] {
+  const contexts = [readCdkContext(), ...readCdkSettings().map(({ context }) => context)]
+  return keys.filter(key => contexts.every(context => context?.[key] === undefined))
+}
+
+function readSettingsFile(path: string): CdkSettings {
+  try {
+    // Trimming removes a byte order mark, which the CDK accepts.
+    return JSON.parse(readFileSync(path, 'utf8').trim())
+  } catch (error) {
+    throw new DeployError(`can't read ${path}: ${(error as Error).message}`)
+  }
+}
