@@ -25,7 +25,7 @@ import { refundProduct } from './refund-run.ts'
 /** A repeated run starts with the same message, because an order would get a retyped one again if it differed. */
 const lastRun = persistedSignal('refund-run', { skus: '', text: '', at: 0 }, safeLocalStorage)
 
-/** Long enough for a bank debit to clear. An order that needs a look may be part of every later run. */
+/** How long the last message is offered again. It leaves time for a bank debit to clear. */
 const repeatWindowMs = 30 * dayMs
 
 interface ProductRefundDialogProps {
@@ -124,7 +124,7 @@ export function ProductRefundDialog({ product, skus, rows, onClose }: ProductRef
   )
 }
 
-/** Returns an empty text unless this run continues the last one. */
+/** Returns an empty string unless this run continues the last one. */
 function getLastMessage(skus: readonly string[], rows: readonly ProductOrder[]): string {
   const last = lastRun.peek()
   const isRecent = Date.now() - last.at < repeatWindowMs

@@ -40,7 +40,7 @@ export function getFormValues(store: OwnerSettings): FormValues {
   return { ...toFormValues(store), ...getEditedValues(drafts.value) }
 }
 
-/** The values for `seen`. The launch time is a moment here, because its text changes with the shop's time zone. */
+/** The values for `seen`. The launch time is a timestamp here, because its text changes with the shop's time zone. */
 const toSeenValues = (store: OwnerSettings): FormValues => ({ ...toFormValues(store), opens: store.opens ?? '' })
 
 /** `basis` is the value that was edited. Pass it if the saved one may have changed since, as behind a dialog. */
