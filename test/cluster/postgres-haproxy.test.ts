@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
 import t, { type Test } from 'tap'
+import { drainMs } from '../../packages/service/src/graceful-shutdown.ts'
 import { createSelfSignedCertificate, opensslSkipReason } from '../support/certificate.ts'
 import { readRepoFile } from '../support/docs/markdown.ts'
 import { findFreePort } from '../support/free-port.ts'
@@ -23,11 +24,14 @@ const guideConfig = /```haproxy\n(.*?) *```/s.exec(readRepoFile('docs/operations
 /** The clients' pause between requests, which leaves CPU time for the servers that are starting. */
 const thinkTimeMs = 100
 
-t.test("HAProxy's checks give up on a frozen server within ten seconds", async t => {
-  const [timeout, interval, failureCount] = [/timeout check (\d+)s/, / inter (\d+)s/, / fall (\d+)/].map(pattern =>
+t.test("HAProxy's checks give up on a server in time", async t => {
+  const patterns = [/timeout check (\d+)s/, / inter (\d+)ms/, / fastinter (\d+)ms/, / fall (\d+)/]
+  const [timeoutSeconds, intervalMs, retryMs, failureCount] = patterns.map(pattern =>
     Number(pattern.exec(guideConfig)?.[1]),
   )
-  t.equal(failureCount * (interval + timeout), 10)
+  const pausesMs = intervalMs + (failureCount - 1) * retryMs
+  t.ok(pausesMs < drainMs, 'on a stopping one before its port closes')
+  t.ok(pausesMs + failureCount * timeoutSeconds * 1000 <= 10_000, 'on a frozen one within ten seconds')
 })
 
 t.test('three servers behind HAProxy, with clients that never retry', { skip }, async t => {

@@ -3,8 +3,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { FastifyInstance } from 'fastify'
 import type { FairScheduler } from './fair-scheduler.ts'
 
-/** How long the service keeps responding with `Connection: close`, so that keep-alive clients can leave cleanly. */
-const drainMs = 900
+/** How long the service keeps responding with `Connection: close`, so that clients and load balancers can leave. */
+export const drainMs = 900
 
 /** How long the service defers requests before it closes its port. Waiting clients open no new connections. */
 const deferMs = 100
