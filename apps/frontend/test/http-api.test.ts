@@ -462,27 +462,6 @@ tap.test('a shop that cannot take orders is not ready and reports why', async t 
   t.equal(await readinessProblem(), null)
 })
 
-tap.test('a stopping frontend is not ready, but takes orders until its port closes', async t => {
-  const { app } = await setUpFrontend(t)
-  const url = await app.listen({ host: '127.0.0.1', port: 0 })
-  // Without an open connection, the port would close at once.
-  t.strictSame(await (await fetch(`${url}/ready`)).json(), { status: 'ready' })
-
-  const closed = app.close()
-  const order = { headers: { 'content-type': 'application/json' }, body: '{"name":"Tux","quantity":1}' }
-  const responses = await Promise.all([
-    fetch(`${url}/ready`),
-    fetch(`${url}/health`),
-    fetch(`${url}/orders`, { method: 'POST', ...order }),
-  ])
-  t.strictSame(
-    responses.map(({ status }) => status),
-    [503, 200, 200],
-  )
-  t.hasStrict(await responses[0].json(), { error: { reason: 'NO_QUORUM', message: 'this server is stopping' } })
-  await closed
-})
-
 tap.test('a frontend that starts while orders cannot be stored reports why, and takes them once they can', async t => {
   const { cluster } = await setUpFrontend(t)
   cluster.leader = null

@@ -23,9 +23,14 @@ const sweepIntervalMs = 10
 
 /** Stops a service without losing a request, even one that is still in transit or whose client is just connecting. */
 export class GracefulShutdown {
+  readonly #isBehindProxy: boolean
   #isShuttingDown = false
   /** Handlers that wait for the port to close. Null while requests are handled immediately. */
   #deferred: (() => void)[] | null = null
+
+  constructor({ isBehindProxy }: { isBehindProxy: boolean }) {
+    this.#isBehindProxy = isBehindProxy
+  }
 
   get isShuttingDown(): boolean {
     return this.#isShuttingDown
@@ -54,7 +59,9 @@ export class GracefulShutdown {
 
       // An internal service listens on a Unix socket, whose address is a string.
       const isPublic = typeof server.address() === 'object'
-      if (isPublic && countConnections() > 0) await this.#drain()
+      // Some proxies connect for each request, so even a busy server may have no connection right now.
+      const expectsRequests = this.#isBehindProxy || countConnections() > 0
+      if (isPublic && server.listening && expectsRequests) await this.#drain()
       sweepTimer = this.#startSweeping(server, scheduler, isPublic)
     })
 

@@ -10,4 +10,5 @@ export { buildService, type Service, type ServiceOptions, type TypeProvider } fr
 export { SlowRequestLog } from './slow-requests.ts'
 export { withSourceLines } from './source-lines.ts'
 export { type ListenAddress, type ServiceListener, startService } from './start.ts'
+export { isShopStopping } from './supervisor-pipe.ts'
 export { createRequestValidator, createValidator } from './validation.ts'

@@ -27,12 +27,6 @@ const keepAliveTimeoutMs = 60_000
 /** The router's length limit for a path parameter. It is high so that the route's schema rejects long names instead. */
 export const maxRouteParamLength = 16 * 1024
 
-declare module 'fastify' {
-  interface FastifyInstance {
-    isShuttingDown(): boolean
-  }
-}
-
 export type TypeProvider = TypeBoxTypeProvider
 
 /** A Fastify server that infers the types of bodies and parameters from its routes' TypeBox schemas. */
@@ -71,7 +65,7 @@ export function buildService(options: ServiceOptions): Service {
 
   const scheduler = new FairScheduler(hasCapacity)
   const pendingRequests = new PendingRequestTracker()
-  const shutdown = new GracefulShutdown()
+  const shutdown = new GracefulShutdown({ isBehindProxy: trustedProxies.length > 0 })
   const timeouts = {
     requestTimeout: requestTimeoutMs,
     // Both timeouts get the same value, because a longer `headersTimeout` would override `requestTimeout` in Node.
@@ -128,7 +122,6 @@ export function buildService(options: ServiceOptions): Service {
   service.setErrorHandler(handleRequestError)
   registerNotFoundHandler(service)
   shutdown.attach(service, scheduler, options.onShutdownDeadline)
-  service.decorate('isShuttingDown', () => shutdown.isShuttingDown)
 
   return service
 }

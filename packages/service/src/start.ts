@@ -4,6 +4,7 @@ import { removeStaleSocket } from '@bazaar/data-directory'
 import closeWithGrace from 'close-with-grace'
 import type { Service } from './service.ts'
 import { withSourceLines } from './source-lines.ts'
+import { watchSupervisor } from './supervisor-pipe.ts'
 
 /** How long a process may take to stop, in ms. After that it exits with status 1. */
 export const gracefulShutdownTimeoutMs = 5_000
@@ -48,14 +49,8 @@ export async function startService({ listeners, isSupervised, onStop }: StartSer
     await shutdown
   })
 
-  if (isSupervised) stopWhenStdinCloses(grace.close)
+  if (isSupervised) watchSupervisor(grace.close)
   for (const listener of listeners) await listen(listener.app, listener.listen)
-}
-
-function stopWhenStdinCloses(stop: () => void): void {
-  process.stdin.once('end', stop)
-  process.stdin.once('error', stop)
-  process.stdin.resume()
 }
 
 /** Where a service listens. `inherited` is the number of inherited sockets, starting at file descriptor 3. */

@@ -46,3 +46,13 @@ t.test('once its last connection has closed, a service stops without a drain', a
   t.equal(app.server.listening, false)
   await closed
 })
+
+t.test('behind a proxy, a service drains even without a connection', async t => {
+  const app = buildService({ name: 'shop-1', trustedProxies: ['127.0.0.1/32'] })
+  await app.listen({ host: '127.0.0.1', port: 0 })
+
+  const closed = app.close()
+  await waitForTurns()
+  t.equal(app.server.listening, true)
+  await closed
+})

@@ -1,0 +1,21 @@
+// A supervised process's standard input is a pipe from its supervisor. The supervisor writes to it only to announce
+// that the whole shop is stopping, and the pipe closes if the supervisor dies.
+
+let isStopping = false
+
+/** False while only this process restarts. The supervisor keeps the shop's port open then. */
+export function isShopStopping(): boolean {
+  return isStopping
+}
+
+export function watchSupervisor(onExit: () => void): void {
+  for (const event of ['data', 'end', 'error']) {
+    process.stdin.once(event, () => {
+      isStopping = true
+    })
+  }
+
+  process.stdin.once('end', onExit)
+  process.stdin.once('error', onExit)
+  process.stdin.resume()
+}
