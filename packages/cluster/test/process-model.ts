@@ -123,8 +123,9 @@ export class ProcessModel {
   }
 
   #terminate(): void {
+    if (this.#killAtMs !== never) return
     this.events.push(`SIGTERM ${this.pid}`, `SIGCONT ${this.pid}`)
-    this.#killAtMs = Math.min(this.#killAtMs, this.#nowMs + shutdownGracePeriodMs)
+    this.#killAtMs = this.#nowMs + shutdownGracePeriodMs
   }
 
   #sendKill(): void {
