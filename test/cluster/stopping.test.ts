@@ -2,7 +2,7 @@ import t from 'tap'
 import { TestShop } from '../support/test-shop.ts'
 import { waitFor } from '../support/wait.ts'
 
-const shop = new TestShop(t, { args: ['--replicas', '1'] })
+const shop = new TestShop(t, { args: ['--replicas', '1', '--trust-proxy', '127.0.0.1'] })
 
 /** Asks `/ready` after the frontend has begun to drain, which it shows by closing each connection. */
 async function readReadinessDuring(stop: () => unknown) {

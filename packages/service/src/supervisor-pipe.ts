@@ -3,7 +3,7 @@
 
 let isStopping = false
 
-/** False while only this process restarts. The supervisor keeps the shop's port open then. */
+/** Whether all processes on this server are stopping. If only the frontend restarts, its port stays open. */
 export function isShopStopping(): boolean {
   return isStopping
 }
