@@ -123,9 +123,9 @@ export class ProcessModel {
   }
 
   #terminate(): void {
-    if (this.#killAtMs !== never) return
-    this.events.push(`SIGTERM ${this.pid}`, `SIGCONT ${this.pid}`)
-    this.#killAtMs = this.#nowMs + shutdownGracePeriodMs
+    if (this.#killAtMs === never) this.events.push(`SIGTERM ${this.pid}`)
+    this.events.push(`SIGCONT ${this.pid}`)
+    this.#killAtMs = Math.min(this.#killAtMs, this.#nowMs + shutdownGracePeriodMs)
   }
 
   #sendKill(): void {
