@@ -31,7 +31,7 @@ t.test("HAProxy's checks give up on a server in time", async t => {
   )
   const pausesMs = intervalMs + (failureCount - 1) * retryMs
   t.ok(pausesMs < drainMs, 'on a stopping one before its port closes')
-  t.ok(pausesMs + failureCount * timeoutSeconds * 1000 <= 10_000, 'on a frozen one within ten seconds')
+  t.equal(pausesMs + failureCount * timeoutSeconds * 1000, 8600, 'on a frozen one within ten seconds')
 })
 
 t.test('three servers behind HAProxy, with clients that never retry', { skip }, async t => {
