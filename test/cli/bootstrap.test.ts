@@ -6,6 +6,7 @@ import {
   existsSync,
   mkdirSync,
   readFileSync,
+  realpathSync,
   rmSync,
   symlinkSync,
   unlinkSync,
@@ -15,6 +16,7 @@ import {
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
+import { choosePnpm } from '../../packages/cli/src/commands/install.ts'
 import { assertShape } from '../support/assert-shape.ts'
 import { createTempDirectory } from '../support/temp-directory.ts'
 
@@ -63,7 +65,7 @@ ln -s "$([ -e foreign ] && echo "$PWD/foreign" || echo "${process.execPath}")" "
 
 writeProjectFile(
   'package.json',
-  '{\n  "version": "4.5.6",\n  "type": "module",\n  "packageManager": "pnpm@1.2.3+sha512.abc"\n}',
+  '{\n  "version": "4.5.6",\n  "type": "module",\n  "packageManager": "pnpm@10.2.3+sha512.abc"\n}',
 )
 writeProjectFile('pnpm-lock.yaml', 'lockfile: 1')
 writeProjectFile('packages/cli/src/main.ts', mockCli)
@@ -194,7 +196,7 @@ t.test('concurrent first starts install and build only once, and all of them run
     ],
   )
 
-  const install = /^install --yes pnpm@1\.2\.3 .*install --frozen-lockfile .*!@bazaar\/infra .*!@bazaar\/test\n/
+  const install = /^install --yes pnpm@10\.2\.3 .*install --frozen-lockfile .*!@bazaar\/infra .*!@bazaar\/test\n/
   t.match(readFileSync(callLog, 'utf8'), install)
   t.strictSame(takeCalls(), ['install', 'build'])
   t.match(results.map(({ stderr }) => stderr).join(''), /installing dependencies .*\d s\nbazaar: building .*\d s/)
@@ -294,6 +296,28 @@ t.test("the user's own pnpm install is enough, and its dependencies get bundled"
   }
 })
 
+t.test('the launcher and the CLI keep to the major version of pnpm that made node_modules', async t => {
+  t.teardown(() => rmSync(projectPath('node_modules/.modules.yaml')))
+  t.equal(choosePnpm(project), 'pnpm@10.2.3', 'before any installation')
+
+  const cases: [state: string, expected: string][] = [
+    ['{\n  "packageManager": "pnpm@12.31.0",\n  "skipped": []\n}', 'pnpm@12.31.0'],
+    ['layoutVersion: 5\npackageManager: pnpm@11.0.0-rc.1\n', 'pnpm@11.0.0-rc.1'],
+    ['packageManager: pnpm@10.1.0\n', 'pnpm@10.2.3'],
+    // pnpm 9 ignores the settings in pnpm-workspace.yaml, so its installation has to be replaced.
+    ['packageManager: pnpm@9.15.0\n', 'pnpm@10.2.3'],
+    ['', 'pnpm@10.2.3'],
+  ]
+  for (const [state, expected] of cases) {
+    writeProjectFile('node_modules/.modules.yaml', state)
+    rmSync(projectPath('.bazaar/installed'))
+    await runBazaar('status')
+    t.equal(readFileSync(callLog, 'utf8').split(' ')[2], expected, `the launcher, after ${JSON.stringify(state)}`)
+    t.equal(choosePnpm(project), expected, `the CLI, after ${JSON.stringify(state)}`)
+    takeCalls()
+  }
+})
+
 t.test('test and dev start without a build, even if a shop runs older code', async t => {
   const shop = spawn(process.execPath, ['-e', 'process.stdin.resume()', projectPath('apps/order/dist/bundle.js')])
   t.teardown(() => shop.kill())
@@ -301,7 +325,28 @@ t.test('test and dev start without a build, even if a shop runs older code', asy
 
   t.strictSame(await runBazaar('test', 'cache'), { status: 0, stdout: 'ran test cache\n', stderr: '' })
   t.strictSame(await runBazaar('dev'), { status: 0, stdout: 'ran dev\n', stderr: '' })
-  assertShape(t, await runBazaar('install'), { status: 1, stderr: /the code is newer than the running shop/ })
+  t.strictSame(takeCalls(), [])
+
+  shop.stdin.end()
+  await once(shop, 'exit')
+})
+
+t.test("a command that can't build beside a running shop offers each way that works", async t => {
+  const shop = spawn(process.execPath, ['-e', 'process.stdin.resume()', projectPath('apps/order/dist/bundle.js')])
+  t.teardown(() => shop.kill())
+  const bazaar = join(root, 'link')
+  const hint = `the code is newer than the running shop; apply it with "${bazaar} upgrade"`
+  const refusal = `bazaar: can't build in ${realpathSync(project)}: ${hint}, or stop the shop with "${bazaar} down"`
+
+  writeProjectFile('packages/cli/src/new.ts', '// edited again')
+  const stderr = `${refusal}, or try the code on a throwaway shop with "npm run dev"\n`
+  t.strictSame(await runBazaar('install'), { status: 1, stdout: '', stderr })
+
+  writeProjectFile('pnpm-lock.yaml', 'lockfile: edited')
+  for (const command of ['install', 'dev', 'test']) {
+    t.strictSame(await runBazaar(command), { status: 1, stdout: '', stderr: `${refusal}\n` }, command)
+  }
+  t.strictSame(await runBazaar('down'), { status: 0, stdout: 'ran down\n', stderr: `bazaar: ${hint}\n` })
   t.strictSame(takeCalls(), [])
 
   shop.stdin.end()

@@ -39,7 +39,7 @@ export function installOptionalTools(name: keyof typeof optionalTools): void {
 
   console.error(`bazaar: installing ${label} (first use only)`)
   const installOptions = ['--frozen-lockfile', '--prefer-offline', '--filter', `@bazaar/${name}`]
-  const args = ['--yes', readPnpmSpecifier(), '--dir', projectRoot, 'install', ...installOptions]
+  const args = ['--yes', choosePnpm(projectRoot), '--dir', projectRoot, 'install', ...installOptions]
   const status = runInstaller('npx', args)
   if (status !== 0) throw new Error(`failed to install ${label}: npx ${args.join(' ')} exited with status ${status}`)
 
@@ -57,8 +57,16 @@ export function runInstaller(command: string, args: readonly string[]): number |
   return status
 }
 
-/** Returns the pinned package manager as `pnpm@VERSION`, without its integrity hash. */
-function readPnpmSpecifier(): string {
-  const manifest: { packageManager: string } = JSON.parse(readFileSync(join(projectRoot, 'package.json'), 'utf8'))
-  return manifest.packageManager.replace(/\+.*/, '')
+/**
+ * Returns the pinned `pnpm@VERSION`, unless the user has installed with another major version, from 10 on. A change of
+ * the major version recreates node_modules, which has a running shop's Node.js. The launcher chooses the same way.
+ */
+export function choosePnpm(root: string): string {
+  const manifest: { packageManager: string } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
+  const pinned = manifest.packageManager.replace(/\+.*/, '')
+
+  const stateFile = join(root, 'node_modules/.modules.yaml')
+  if (!existsSync(stateFile)) return pinned
+  const [, last, major] = /packageManager"?: "?((pnpm@\d{2,}\.)[\da-z.-]+)/.exec(readFileSync(stateFile, 'utf8')) ?? []
+  return last === undefined || pinned.startsWith(`${major}`) ? pinned : last
 }
