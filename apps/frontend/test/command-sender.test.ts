@@ -524,24 +524,33 @@ tap.test('a rejection reaches the client only if no earlier attempt can take eff
   }
 })
 
-tap.test('an order that times out blames a missing majority only with Raft', async t => {
-  const getCause = async (status: object, error?: Error) => {
-    const clock = new FakeClock()
-    const replica = {
-      status: async () => ({ name: 'order-1', role: 'follower', leader: null, term: 3, ...status }),
-      execute: () => Promise.reject(error),
+const requestKinds = {
+  'an order': deps => new CommandSender({ ...deps, onResult() {} }).submit(buy()),
+  'a query': deps => new OrderQueries(deps).execute(findOrder(1)),
+}
+
+for (const [kind, send] of Object.entries(requestKinds)) {
+  tap.test(`${kind} that times out blames a missing majority only with Raft`, async t => {
+    const getCause = async (status: object, error?: Error) => {
+      const clock = new FakeClock()
+      const replica = {
+        status: async () => ({ name: 'order-1', role: 'follower', leader: null, term: 3, ...status }),
+        execute: () => Promise.reject(error),
+        query: () => Promise.reject(error),
+      }
+      const replicas = new Map([['order-1', replica]])
+      const cause = send({ replicas, leader: new LeaderTracker(replicas, clock), clock }).catch(
+        ({ message }) => message,
+      )
+      await clock.advance(11_000)
+      return cause
     }
-    const replicas = new Map([['order-1', replica]])
-    const orders = new CommandSender({ replicas, leader: new LeaderTracker(replicas, clock), clock, onResult() {} })
-    const cause = orders.submit(buy()).catch(({ message }) => message)
-    await clock.advance(11_000)
-    return cause
-  }
 
-  t.equal(await getCause({}), 'no majority of order replicas responded within 10 s')
-  t.equal(await getCause({ confirmed: false }), 'no leader responded within 10 s')
-  t.equal(await getCause({ confirmed: false, trouble: 'the database is read-only' }), 'the database is read-only')
+    t.equal(await getCause({}), 'no majority of order replicas responded within 10 s')
+    t.equal(await getCause({ confirmed: false }), 'no leader responded within 10 s')
+    t.equal(await getCause({ confirmed: false, trouble: 'the database is read-only' }), 'the database is read-only')
 
-  const noConnection = new BazaarError('NO_QUORUM', 'the database has no free connections')
-  t.equal(await getCause({ confirmed: false, leader: 'elsewhere' }, noConnection), noConnection.message)
-})
+    const noConnection = new BazaarError('NO_QUORUM', 'the database has no free connections')
+    t.equal(await getCause({ confirmed: false, leader: 'elsewhere' }, noConnection), noConnection.message)
+  })
+}
