@@ -36,11 +36,22 @@ function terminateInstance(account: FakeAccount): void {
 }
 
 /** Runs the app as the CDK does. Returns the template, and the errors that keep the CDK from deploying it. */
-async function synthesize({ isDeploying = true, hasCredentials = true, context = {}, startedBy = 'npx' } = {}) {
+async function synthesize({
+  isDeploying = true,
+  hasCredentials = true,
+  context = {},
+  userContext = {},
+  startedBy = 'npx',
+} = {}) {
   // Validation takes most of the time, and template.test.ts covers it.
   process.env.CDK_VALIDATION = 'false'
   process.env.CDK_OUTDIR = createTempDirectory()
-  process.env.CDK_CONTEXT_JSON = JSON.stringify({ ami: 'ami-00000001', ...readCdkContext(), ...context })
+  process.env.CDK_CONTEXT_JSON = JSON.stringify({
+    ami: 'ami-00000001',
+    ...userContext,
+    ...readCdkContext(),
+    ...context,
+  })
   const launcher = startedBy === 'npx' ? { contextKeys: Object.keys(context), isDeploying } : null
   const account = hasCredentials ? accountId : undefined
   const directory = await synthesizeApp({
@@ -68,7 +79,7 @@ t.test("cdk deploy stops and names the cause whenever it can't read the last dep
     t.match((await synthesize()).errors, cause)
   }
 
-  t.match((await synthesize({ hasCredentials: false })).errors, /no working AWS credentials/)
+  t.match((await synthesize({ hasCredentials: false })).errors, /^the CDK found no working AWS credentials: run aws /)
   t.equal((await synthesize({ hasCredentials: false, isDeploying: false })).errors, '')
 })
 
@@ -349,16 +360,31 @@ t.test('a saved misspelled key blocks a deployment, but leaves a stack for cdk d
 })
 
 t.test('with a global cdk, a misspelled key stops cdk destroy unless a file has it', async t => {
-  createAccount()
+  const account = createAccount()
   const options = { startedBy: 'global', context: { stak: 'Test' } }
   const message = 'unknown context key stak; did you mean stack?'
 
   t.equal((await synthesize(options).catch(error => error)).message, message)
 
+  account.context = options.context
+  t.equal((await synthesize(options)).errors.split('\n')[0], message, 'a saved key leaves a stack to destroy')
+})
+
+t.test("another project's key in ~/.cdk.json gets only a warning", async t => {
+  const account = createAccount()
+  const userContext = { regions: ['eu-west-1'] }
   const settingsFile = join(home, '.cdk.json')
   t.teardown(() => rmSync(settingsFile))
-  writeFileSync(settingsFile, JSON.stringify({ context: options.context }))
-  t.equal((await synthesize(options)).errors.split('\n')[0], message, 'a saved key leaves a stack to destroy')
+  writeFileSync(settingsFile, JSON.stringify({ context: userContext }))
+
+  for (const startedBy of ['npx', 'global', 'bazaar']) {
+    t.equal((await synthesize({ startedBy, userContext })).errors, '', startedBy)
+  }
+  t.match(account.output, 'warning: ~/.cdk.json: unknown context key regions; did you mean region?')
+
+  await t.rejects(synthesize({ userContext, context: userContext }), /unknown context key regions/, 'command line')
+  account.context = userContext
+  t.match((await synthesize({ userContext })).errors, /^unknown context key regions/, "the project's own file")
 })
 
 t.test('a settings file may start with a byte order mark, which the CDK accepts', async t => {

@@ -9,9 +9,9 @@ import { DeployError } from './error.ts'
 type CdkSettings = Record<string, unknown> & { context?: Record<string, unknown> }
 
 /** Returns the user's settings and then the project's, which take precedence. */
-export function readCdkSettings(): CdkSettings[] {
-  const files = [join(homedir(), '.cdk.json'), fileURLToPath(new URL('../../cdk.json', import.meta.url))]
-  return files.filter(existsSync).map(readSettingsFile)
+export function readCdkSettings(): [user: CdkSettings, project: CdkSettings] {
+  const projectFile = fileURLToPath(new URL('../../cdk.json', import.meta.url))
+  return [readSettingsFile(join(homedir(), '.cdk.json')), readSettingsFile(projectFile)]
 }
 
 /** Leaves the context keys from the command line, which a globally installed `cdk` doesn't list separately. */
@@ -20,7 +20,16 @@ export function omitSavedKeys(keys: readonly string[]): string[] {
   return keys.filter(key => contexts.every(context => context?.[key] === undefined))
 }
 
+/** Leaves out the context keys that only the user's settings have. */
+export function omitUserKeys(keys: readonly string[]): string[] {
+  const [user, project] = readCdkSettings()
+  const projectContext = { ...project.context, ...readCdkContext() }
+  return keys.filter(key => user.context?.[key] === undefined || projectContext[key] !== undefined)
+}
+
 function readSettingsFile(path: string): CdkSettings {
+  if (!existsSync(path)) return {}
+
   try {
     // Trimming removes a byte order mark, which the CDK accepts.
     return JSON.parse(readFileSync(path, 'utf8').trim())
