@@ -580,6 +580,25 @@ t.test('one election makes the best replica the leader, and no other follows', a
   }
 })
 
+t.test('under steady orders, one election moves the lead to a replica that gets its entries late', async t => {
+  const { clock, leader, followers, propose } = await startMemoryCluster()
+  const { term } = leader.log.leadership
+  for (const { log } of [leader, followers[1]]) log.getBodyShortage = () => DiskShortage.allBodies
+
+  // Replica 1 is farther away, so the leader forms its majority with replica 2.
+  const [{ transport }] = followers
+  const { onMessage } = transport
+  transport.onMessage = message => void clock.setTimer(() => onMessage(message), 20)
+
+  for (let elapsedMs = 0; elapsedMs < 2 * maxDiskFullLeaderMs; elapsedMs += 10) {
+    void propose(`order-${elapsedMs}`)
+    await clock.advance(10)
+  }
+
+  await clock.advance(15_000)
+  t.hasStrict(leader.log.leadership, { leader: '1', term: term + 1 })
+})
+
 t.test('a leader stays if too few replicas can vote for the one that is better off', async t => {
   const { clock, leader, followers, propose } = await startMemoryCluster(5)
   const { leadership } = leader.log

@@ -72,6 +72,24 @@ export class Leader implements RoleHandler {
     this.#confirmReads()
   }
 
+  /**
+   * Steps down by choice. A follower that lacks the last entries would get no votes, so each one gets them first. There
+   * is no later chance to send them, so a full pipeline doesn't hold them back, unless the follower is far behind.
+   */
+  giveWay(): void {
+    const { maxEntriesPerAppend, maxEntriesPerTick } = this.#member.options
+    for (const follower of this.#followers) {
+      if (this.#countUnsent(follower) > maxEntriesPerTick) continue
+
+      while (this.#countUnsent(follower) > 0) {
+        this.#send(follower, Math.min(this.#countUnsent(follower), maxEntriesPerAppend))
+      }
+    }
+
+    this.#transitions.becomeFollower()
+  }
+
+  /** Runs whenever this member stops leading. The term may have advanced already, so this must send no entries. */
   stepDown(): void {
     this.#reads.rejectAll()
     this.#member.timer.reset()

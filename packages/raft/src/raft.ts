@@ -94,7 +94,7 @@ export class Raft {
         this.#member.isWritable = event.isWritable
         break
       case 'stepDown':
-        if (this.#role instanceof Leader) this.#becomeFollower()
+        if (this.#role instanceof Leader) this.#role.giveWay()
         break
       case 'connected':
         this.#role.onConnected?.(event.member)

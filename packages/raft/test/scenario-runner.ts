@@ -18,7 +18,7 @@ import {
  *   disk M [term= vote= log=1,1,2 voting=no]   restarts M from such a disk; the log is given by its terms
  *   tick M [times] · campaign M (ticks M until it stands for election)
  *   deliver [from to [count]] · drop from to · cut from to · isolate M · heal
- *   propose M line… · read M id · status [M…]
+ *   propose M line… · read M id · stepDown M · status [M…]
  *   crash M… · start M… (connected to all running members)
  *   wipe M · rot M (keeps the term and vote) · forget M (keeps the log) · lose M (loses both)
  *   closed M other · connected M other · pause M · resume M
@@ -82,6 +82,7 @@ export class ScenarioRunner {
       heal: () => cluster.blockedLinks.clear(),
       propose: () => cluster.step(first, { type: 'propose', payloads: parameters.slice(1) }),
       read: () => cluster.step(first, { type: 'read', id: second }),
+      stepDown: () => cluster.step(first, { type: 'stepDown' }),
       status: () => this.#status(parameters.length > 0 ? numbers : cluster.members),
       crash: () => this.#crash(numbers),
       start: () => this.#start(numbers),

@@ -209,6 +209,7 @@ export class Simulation {
       () => this.#lose(leader),
       () => this.#isolate(leader),
       () => this.#loseSight(leader),
+      () => this.cluster.step(leader, { type: 'stepDown' }),
       () => this.#cutOrHeal(),
       () => this.#reconnect(),
       () => this.#pause(id),
