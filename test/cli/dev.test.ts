@@ -4,6 +4,7 @@ import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs
 import { join } from 'node:path'
 import { connectCluster } from '@bazaar/cluster'
 import t from 'tap'
+import { startTimeoutMs } from '../../packages/cluster/src/control.ts'
 import { repoRoot } from '../support/exec.ts'
 import { copyBuiltRepo, TestShop } from '../support/test-shop.ts'
 import { waitFor } from '../support/wait.ts'
@@ -58,6 +59,14 @@ t.test('a stack trace points to the source line', async t => {
 
   const [, frame] = await waitForOutput(/^Error: traced\n([^\n]+).*^catalog-1 restarted$/ms)
   t.match(frame, `${file}:1:`)
+})
+
+t.test("dev waits for a process that takes longer than the supervisor's start timeout", async t => {
+  const pause = `await new Promise(resolve => setTimeout(resolve, ${startTimeoutMs + 1000} - performance.now()))`
+  appendFileSync(join(clone, 'apps/frontend/src/config.ts'), `console.log('a slow frontend')\n${pause}\n`)
+
+  const [, outcome] = await waitForOutput(/^a slow frontend$.*?^(frontend-1 (?:restarted|is |hung|died)[^\n]*)\n/ms)
+  t.equal(outcome, 'frontend-1 restarted')
 })
 
 t.test('a service that runs from source can replace a stopped process', async t => {
