@@ -6,6 +6,7 @@ import {
   type LogEvent,
   maxProducts,
   type OrderLogEvent,
+  Product,
 } from '@bazaar/contract'
 import t from 'tap'
 import { asJson } from '../../../test/support/as-json.ts'
@@ -568,4 +569,26 @@ t.test('older clients can order by title, and a retry finds its order even after
   t.strictSame(await run(buy('a', 2, 'Darjeeling'), buy('a', 1, 'Tux')), ['KEY_REUSED', 'KEY_REUSED'])
   t.strictSame(await run(buy('d', 9, 'Darjeeling'), put('6', 'Darjeeling', 'The name itself')), ['3 bought', '9 left'])
   t.strictSame(await run(buy('e', 1, 'Darjeeling'), buy('f', 1, 'TEA-2')), ['4 bought', 'OUT_OF_STOCK'])
+})
+
+t.test("an order's result has the product if any one of its optional public fields is set", async t => {
+  const examples = { title: 'Penguin', perCustomer: 2 }
+  const otherFields = ['name', 'price', 'quantity', 'onShelf', 'sku']
+  const optionalFields = Object.keys(Product.properties).filter(field => !otherFields.includes(field))
+  t.strictSame(Object.keys(examples), optionalFields, 'every optional public field has an example')
+
+  // A product with a purchase limit can be returned without a customer, but not bought.
+  const sell: Command = { type: 'sell', key: 'sell', name: 'Tux', quantity: 1 }
+  const sellAfterUpdate = async (fields: object) => {
+    const { execute } = await createTestShop({ Tux: 5 }, 7)
+    await execute({ type: 'put', key: 'put', name: 'Tux', ...fields })
+    const [result] = await execute(sell)
+    return result?.error ?? result?.products
+  }
+
+  for (const [field, value] of Object.entries(examples)) {
+    const product = { name: 'Tux', price: testPrice, quantity: 6, [field]: value }
+    t.strictSame(await sellAfterUpdate({ [field]: value }), [product], field)
+  }
+  t.equal(await sellAfterUpdate({ sku: 'T-1' }), undefined, 'a staff-only field is no reason to send the product')
 })

@@ -398,16 +398,25 @@ export const PerCustomer = nullable(Quantity)
 /**
  * The fields of a product update. Omit a field to keep it.
  *
- * A SKU's fields are in the order log, so a new one needs a log format, unlike a field of a listing. They are optional,
- * so the type checker won't find the places that copy them. To add one, follow `perCustomer`:
- * 1. Add it here, to `Product`, and to `ProductLogEvent` in `packages/contract/src/log/log-entry.ts`. That file also
- *    decides which format an entry needs.
- * 2. Add it to `pickProductFields` in `apps/order/src/domain/commands/requests.ts`, which recognizes a retry, and keep
- *    it in `apps/order/src/domain/state/stock-table.ts`, whose products update the frontend's cache.
- * 3. Store it in `apps/catalog/src/product-store.ts`, and return it from `catalog-product.ts` in that directory.
- * 4. For the editor, start in `packages/web/src/admin/products/editor/product-form.ts`, for product files in
- *    `packages/products/src/model/types.ts`, and for the storefront in
- *    `apps/frontend/src/store/listings/catalog-mirror.ts`.
+ * A SKU's fields are optional, so the type checker won't find the places that copy them. To add one to a lookup, follow
+ * `perCustomer`. A field that's computed from the other public fields needs only steps 1 and 2.
+ * 1. Add it to `Product`, and set it in `toPublicProduct` in `public-product.ts`. Lookups, the responses to changes,
+ *    and `product` events all get it from there. Declare it for the events in `ProductEvent` in `product-api.ts`, and
+ *    in `CatalogChange` in `packages/contract/src/log/rpc.ts`.
+ * 2. Give it an example in the test of optional public fields in `apps/order/test/command-processor.test.ts`. After the
+ *    last step, run `npm run update-routes`.
+ * 3. To let clients set it, add it here, to the `expected` text of `ProductRequest`, and to `ProductLogEvent` in
+ *    `packages/contract/src/log/log-entry.ts`.
+ * 4. Older releases would ignore it in the order log, so add a format as `log-formats.ts` in that directory describes,
+ *    and return it from `getMinFormatVersion` for an entry that has the field. The first new format after a release
+ *    also raises the minor version (see "Releases" in `CONTRIBUTING.md`).
+ * 5. Keep it in `InventoryItem` and `applyProductEvent` in `apps/order/src/domain/state/stock-table.ts`, and add it to
+ *    `pickProductFields` in `apps/order/src/domain/commands/requests.ts`, which recognizes a retry.
+ * 6. Store it in `#applyProduct` in `apps/catalog/src/product-store.ts`.
+ *
+ * To show it elsewhere, start in `packages/web/src/admin/products/editor/product-form.ts` for the editor, in
+ * `packages/products/src/model/types.ts` for product files, and in `apps/frontend/src/store/listings/catalog-mirror.ts`
+ * for the storefront.
  */
 const productUpdateFields = {
   price: optional(Price, 'The unit price. A new product needs one.'),

@@ -1,6 +1,13 @@
-import { BazaarError, type Command, type LogEvent, maxProducts, type ProductLogEvent } from '@bazaar/contract'
+import {
+  BazaarError,
+  type Command,
+  type LogEvent,
+  maxProducts,
+  type ProductLogEvent,
+  toPublicProduct,
+} from '@bazaar/contract'
 import { insufficientStockError } from '../state/errors.ts'
-import { applyProductEvent, toPublicProduct } from '../state/stock-table.ts'
+import { applyProductEvent } from '../state/stock-table.ts'
 import type { Batch, Decision } from './batch.ts'
 
 type ProductCommand = Extract<Command, { type: 'product' | 'put' | 'withdraw' | 'stock' | 'restock' }>

@@ -11,6 +11,7 @@ import {
   logFormats,
   PositionMap,
   type Product,
+  toPublicProduct,
 } from '@bazaar/contract'
 import { assertSupportedLogFormat } from '../../log/replicated-log.ts'
 import { BitPackedColumn } from '../../util/columns.ts'
@@ -20,7 +21,7 @@ import { OrderedTitles } from './ordered-titles.ts'
 import { ProductBloomIndex } from './product-bloom-index.ts'
 import { PurchaseLimits } from './purchase-limits.ts'
 import { RecordTable } from './record-table.ts'
-import { applyProductEvent, StockTable, type StoredProduct, toPublicProduct } from './stock-table.ts'
+import { applyProductEvent, StockTable, type StoredProduct } from './stock-table.ts'
 
 /** The shop's state, built from the committed log: products, orders and idempotency keys. Only `apply` changes it. */
 export class Ledger extends OrderTable {
