@@ -71,7 +71,7 @@ const quickAwsFiles = [templateTestFile, 'infra/test/commands.test.ts', 'infra/t
 /** Patterns of the slow test files, the slowest first. */
 const slowFilePatterns = [
   /^test\/deploy\//,
-  /^test\/release\/(fresh-clone|store-upgrade)/,
+  /^test\/release\/(fresh-clone|newer-pnpm|store-upgrade)/,
   /^infra\/test\/deploy/,
   /^test\/(cluster|release)\//,
   /^test\//,
