@@ -18,6 +18,8 @@ const maxFlushMs = 10_000
 export class LogOutput {
   readonly #fd: number
   readonly #queue: Buffer[] = []
+  /** What a full pipe hasn't taken of the last write. It goes before the queue. */
+  #unwritten: Buffer = Buffer.alloc(0)
   #isWriting = false
 
   constructor(fd: number) {
@@ -34,7 +36,7 @@ export class LogOutput {
   /** Blocks until the queued lines are written, or can't be. Pino calls this after a fatal error. */
   flushSync(): void {
     const deadlineMs = performance.now() + maxFlushMs
-    let bytes = Buffer.concat(this.#queue.splice(0))
+    let bytes = this.#take(Number.POSITIVE_INFINITY)
 
     while (bytes.length > 0 && performance.now() < deadlineMs) {
       try {
@@ -47,20 +49,27 @@ export class LogOutput {
   }
 
   #writeNext(): void {
-    this.#isWriting = this.#queue.length > 0
+    const bytes = this.#take(this.#unwritten.length > 0 ? 0 : maxLinesPerWrite)
+    this.#isWriting = bytes.length > 0
     if (!this.#isWriting) return
 
-    const bytes = Buffer.concat(this.#queue.splice(0, maxLinesPerWrite))
     write(this.#fd, bytes, (error, writtenCount) => {
       if (isPipeFull(error)) {
-        this.#queue.unshift(bytes)
+        this.#unwritten = bytes
         setTimeout(() => this.#writeNext(), retryDelayMs)
         return
       }
 
-      if (error === null && writtenCount < bytes.length) this.#queue.unshift(bytes.subarray(writtenCount))
+      if (error === null) this.#unwritten = bytes.subarray(writtenCount)
       this.#writeNext()
     })
+  }
+
+  /** Removes and returns the unwritten bytes, followed by up to `lineCount` queued lines. */
+  #take(lineCount: number): Buffer {
+    const bytes = Buffer.concat([this.#unwritten, ...this.#queue.splice(0, lineCount)])
+    this.#unwritten = Buffer.alloc(0)
+    return bytes
   }
 }
 
