@@ -24,6 +24,7 @@ import { dataOption, enterDataDirectory } from '../terminal/options.ts'
 import { projectRoot, requireSourceCheckout } from '../terminal/project-root.ts'
 import { exchangeBundles } from './exchange-bundles.ts'
 import { FormatLock } from './format-lock.ts'
+import { choosePnpm } from './install.ts'
 import { performRollingRestart, stopShop } from './process-control.ts'
 
 /** Source files that reveal what another version supports. Released versions look for the same paths in this one. */
@@ -131,6 +132,7 @@ async function switchToVersion(version: string, status: SupervisorStatus): Promi
       )
     }
     assertFormatSupported(await fetchKeptFormat(status, target.newestFormat), target.newestFormat, version)
+    assertKeepsNodeModules(version)
     git('checkout', version, '--')
     stage = 'checkedOut'
 
@@ -166,6 +168,15 @@ function inspectVersion(version: string) {
     supportsClustering: files.includes(versionMarkers.clustering),
     supportsStore: files.some(file => file.startsWith(`${versionMarkers.store}/`)),
   }
+}
+
+/** Up to version 1.5, the launcher always installs with pnpm 10, which deletes what another major version installed. */
+function assertKeepsNodeModules(version: string): void {
+  if (choosePnpm(projectRoot).startsWith('pnpm@10.')) return
+  if (git('show', `${version}:bin/bazaar`).includes('choose_pnpm')) return
+
+  const problem = `can't roll back while the shop runs: ${version} would recreate node_modules with pnpm 10`
+  throw new CommandLineError(`${problem}; stop the shop, run git checkout ${version}, and start it again`)
 }
 
 function git(...args: string[]): string {
