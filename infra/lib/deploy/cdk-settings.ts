@@ -20,7 +20,7 @@ export function omitSavedKeys(keys: readonly string[]): string[] {
   return keys.filter(key => contexts.every(context => context?.[key] === undefined))
 }
 
-/** Leaves out the context keys that only the user's settings have. */
+/** Leaves out the context keys that are set only in ~/.cdk.json. */
 export function omitUserKeys(keys: readonly string[]): string[] {
   const [user, project] = readCdkSettings()
   const projectContext = { ...project.context, ...readCdkContext() }

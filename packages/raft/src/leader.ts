@@ -73,8 +73,9 @@ export class Leader implements RoleHandler {
   }
 
   /**
-   * Steps down by choice. A follower that lacks the last entries would get no votes, so each one gets them first. There
-   * is no later chance to send them, so a full pipeline doesn't hold them back, unless the follower is far behind.
+   * Steps down by choice. A follower that lacks the last entries would get no votes, so each one gets them first. This
+   * is the last chance to send them, so it ignores the limit on unacknowledged requests. A follower that is far behind
+   * is left to the next leader.
    */
   giveWay(): void {
     const { maxEntriesPerAppend, maxEntriesPerTick } = this.#member.options

@@ -58,8 +58,9 @@ export function runInstaller(command: string, args: readonly string[]): number |
 }
 
 /**
- * Returns the pinned `pnpm@VERSION`, unless the user has installed with another major version, from 10 on. A change of
- * the major version recreates node_modules, which has a running shop's Node.js. The launcher chooses the same way.
+ * Returns the `pnpm@VERSION` to install with. A change of the major version recreates node_modules, which has a running
+ * shop's Node.js. So if another major version (10 or later) made node_modules, it replaces the pinned one. The launcher
+ * chooses the same way.
  */
 export function choosePnpm(root: string): string {
   const manifest: { packageManager: string } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))

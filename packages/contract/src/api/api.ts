@@ -403,16 +403,17 @@ export const PerCustomer = nullable(Quantity)
  * 1. Add it to `Product`, and set it in `toPublicProduct` in `public-product.ts`. Lookups, the responses to changes,
  *    and `product` events all get it from there. Declare it for the events in `ProductEvent` in `product-api.ts`, and
  *    in `CatalogChange` in `packages/contract/src/log/rpc.ts`.
- * 2. Give it an example in the test of optional public fields in `apps/order/test/command-processor.test.ts`. After the
- *    last step, run `npm run update-routes`.
+ * 2. Give it an example in the test of optional public fields in `apps/order/test/command-processor.test.ts`.
  * 3. To let clients set it, add it here, to the `expected` text of `ProductRequest`, and to `ProductLogEvent` in
  *    `packages/contract/src/log/log-entry.ts`.
- * 4. Older releases would ignore it in the order log, so add a format as `log-formats.ts` in that directory describes,
- *    and return it from `getMinFormatVersion` for an entry that has the field. The first new format after a release
- *    also raises the minor version (see "Releases" in `CONTRIBUTING.md`).
+ * 4. Older releases would ignore the field, so add a log format (see `log-formats.ts` in that directory). Make
+ *    `getMinFormatVersion` return that format for entries with the field. The first new format after a release also
+ *    raises the minor version (see "Releases" in `CONTRIBUTING.md`).
  * 5. Keep it in `InventoryItem` and `applyProductEvent` in `apps/order/src/domain/state/stock-table.ts`, and add it to
  *    `pickProductFields` in `apps/order/src/domain/commands/requests.ts`, which recognizes a retry.
  * 6. Store it in `#applyProduct` in `apps/catalog/src/product-store.ts`.
+ *
+ * Finally, run `npm run update-routes`.
  *
  * To show it elsewhere, start in `packages/web/src/admin/products/editor/product-form.ts` for the editor, in
  * `packages/products/src/model/types.ts` for product files, and in `apps/frontend/src/store/listings/catalog-mirror.ts`
