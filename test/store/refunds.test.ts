@@ -7,6 +7,7 @@ import { refusal } from '../support/mocks/stripe-api/errors.ts'
 import { buy, getBuyerOrder, getRefundedCents } from '../support/store/buyer.ts'
 import { openStore, startStripe, storeOptions } from '../support/store/store-setup.ts'
 import { bearer, TestShop } from '../support/test-shop.ts'
+import { waitFor } from '../support/wait.ts'
 
 const stripe = await startStripe(t)
 const store = new TestShop(t, storeOptions(stripe))
@@ -133,17 +134,20 @@ t.test('a refund that Stripe carries out despite a 500 is not sent a second time
   t.equal(getRefundedCents(stripe, page), 1000)
 })
 
-t.test('a pending refund counts once it succeeds', async t => {
+t.test('a refund that waits for the balance has an alert, and counts once it succeeds', async t => {
   const { page, number } = await buyOne()
   stripe.refundStatus = 'pending'
 
   t.hasStrict((await store.refund(number, { total: 10 })).data, { refunded: 0, payment: { pendingRefunds: 10 } })
   await store.refund(number, { total: 10 })
   t.equal(getRefundedCents(stripe, page), 1000, "it isn't sent again in the meantime")
+  await waitFor('the alert', async () => (await store.listAlerts()).length > 0)
+  assertShape(t, await store.listAlerts(), [{ kind: 'balance-low', detail: `#${number}` }])
 
   stripe.finishRefund(getLastRefundId())
   await store.reconcile()
   t.hasStrict(await store.getOrder(number), { refunded: 10, payment: { pendingRefunds: undefined } })
+  t.strictSame(await store.listAlerts(), [])
 })
 
 t.test('a refund that fails later no longer counts, and has an alert until it is replaced', async t => {

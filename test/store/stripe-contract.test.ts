@@ -158,8 +158,22 @@ t.test('partial refunds add up, and a replayed one is made once', async t => {
   const second = createAttempt(intentId, 2000)
   await gateway.createRefund(second)
   t.strictSame(await listRefunds(intentId), [
-    { status: 'succeeded', amount: 2000, attemptId: second.id, by: 'support', failureReason: null },
-    { status: 'succeeded', amount: 1000, attemptId: first.id, by: 'support', failureReason: null },
+    {
+      status: 'succeeded',
+      amount: 2000,
+      attemptId: second.id,
+      by: 'support',
+      failureReason: null,
+      isWaitingForFunds: false,
+    },
+    {
+      status: 'succeeded',
+      amount: 1000,
+      attemptId: first.id,
+      by: 'support',
+      failureReason: null,
+      isWaitingForFunds: false,
+    },
   ])
   t.equal((await readCharge(intentId)).amount_refunded, paymentAmount)
 })

@@ -146,7 +146,7 @@ export async function checkAlerts(world: World): Promise<Alert[]> {
 }
 
 /** The shop may not have heard yet that a cause has ended, so this accepts past causes. */
-function hasCause(world: World, { kind, cause, order: number }: Alert): boolean {
+function hasCause(world: World, { kind, cause, detail, order: number }: Alert): boolean {
   const { stripe, shop } = world
   const order = number === undefined ? null : shop.ledger.readOrder(number)
   const intentId = order?.payment?.intentId ?? ''
@@ -164,6 +164,11 @@ function hasCause(world: World, { kind, cause, order: number }: Alert): boolean 
       if (cause === 'reserved-too-long') return order !== null && order.until <= world.shopNow()
       if (cause === 'payment-missing') return stripe.otherMock.requests.length > 0
       return world.lostShops.length > 0 && (order === null || order.reference !== undefined)
+    case 'balance-low':
+      return (detail?.match(/\d+/g) ?? [0]).every(named => {
+        const payment = shop.ledger.readOrder(Number(named))?.payment
+        return stripe.mock.all('refund').some(({ payment_intent }) => payment_intent === payment?.intentId)
+      })
     case 'checkout-rejected':
     case 'stripe-unreachable':
       return world.isPaused || world.now() - stripe.lastFailureAt < hourMs + world.tickIntervalsMs.idle

@@ -7,6 +7,7 @@ const permissionByKind: Record<AlertKind, Caller['permissions'][number]> = {
   'refund-failed': 'orders',
   dispute: 'orders',
   'payment-mismatch': 'orders',
+  'balance-low': 'orders',
   'email-failed': 'orders',
   'checkout-rejected': 'orders',
   'stripe-unreachable': 'orders',

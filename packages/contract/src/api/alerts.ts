@@ -13,6 +13,7 @@ export const alertKinds = [
   'refund-failed',
   'dispute',
   'payment-mismatch',
+  'balance-low',
   'orders-lost',
   'paused',
   'checkout-rejected',
@@ -53,7 +54,7 @@ export const Alert = Type.Object(
       Type.String({ description: 'What is affected, such as a replica, a webhook, or a Stripe permission.' }),
     ),
     detail: Type.Optional(
-      Type.String({ description: 'The reason that Stripe or another service gave, or the numbers of lost orders.' }),
+      Type.String({ description: 'The reason that Stripe or another service gave, or the affected orders.' }),
     ),
     count: Type.Optional(Type.Integer({ description: 'How many days old the last backup is.' })),
   },

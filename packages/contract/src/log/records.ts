@@ -91,6 +91,8 @@ export const recordPaths = {
   reconciliation: 'store/reconciliation',
   /** Value: the payments whose orders were lost and couldn't be rebuilt. */
   lostPayments: 'store/lost-payments',
+  /** Value: the orders whose refunds Stripe holds, because the balance is too low. */
+  waitingRefunds: 'store/waiting-refunds',
   /** Value: whether test orders have to be voided. */
   testOrders: 'store/test-orders',
   /** Bodies: the queued, sent and failed emails of 100 orders each. Values: whether any are queued or have failed. */

@@ -133,6 +133,7 @@ export function toRefund(refund: Stripe.Refund): Refund {
     attemptId: refund.metadata?.attempt ?? null,
     by: refund.metadata?.by,
     failureReason: hasFailed ? (refund.failure_reason ?? refund.status) : null,
+    isWaitingForFunds: refund.status === 'pending' && refund.pending_reason === 'insufficient_funds',
   }
 }
 

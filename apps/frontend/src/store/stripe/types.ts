@@ -66,6 +66,8 @@ export interface Refund {
   /** The name of the token that requested it. */
   readonly by?: string | undefined
   readonly failureReason: string | null
+  /** Whether Stripe holds the refund until the account's balance covers it. */
+  readonly isWaitingForFunds: boolean
 }
 
 export interface Dispute {

@@ -58,6 +58,14 @@ const describers: Record<AlertKind, Describe> = {
   'stripe-unreachable': describeStripeProblem,
   'replica-down': describeOutage,
   'disk-low': describeDisk,
+  'balance-low': ({ detail = '' }) => ({
+    icon: 'undo',
+    isUrgent: true,
+    title: t('Your Stripe balance is too low for refunds'),
+    text: t('Add funds in Stripe’s Dashboard, or these orders’ refunds fail after 45 days: {numbers}', {
+      numbers: detail,
+    }),
+  }),
   'orders-lost': alert => ({
     icon: 'alert',
     isUrgent: true,

@@ -14,6 +14,7 @@ const alertTitles: Record<AlertKind, string> = {
   'refund-failed': 'Refund failed',
   dispute: 'Payment disputed',
   'payment-mismatch': 'Payment to check',
+  'balance-low': 'Refunds are waiting for funds',
   paused: 'Shop paused',
   'proxy-misconfigured': 'Problem with your proxy',
   'checkout-rejected': 'Checkout isn’t working',
