@@ -375,6 +375,46 @@ t.test('while Stripe is down, only a refund by another method is recorded', asyn
   t.equal(getRefundedCents(stripe, order.page), 0)
 })
 
+t.test('while Stripe is silent, cash can be recorded, and no amount is offered for a Stripe refund', async t => {
+  const [refunded, canceled] = [await buyConfirmed(), await buyConfirmed()]
+  const { promise: silence, resolve: respond } = Promise.withResolvers<undefined>()
+  stripe.rule = () => silence
+  t.teardown(() => {
+    stripe.rule = null
+    respond(undefined)
+  })
+
+  for (const [order, name, button] of [
+    [refunded, 'refund', 'Record €29.00 refund'],
+    [canceled, 'cancel', 'Cancel and refund €29.00'],
+  ]) {
+    await openOrder(order, name)
+    await dialog.getByText('This is taking a while.').waitFor()
+    t.notMatch(await dialog.textContent(), '€', name)
+
+    await dialog.getByLabel('Pay back with').selectOption('Cash')
+    await confirm(button)
+    t.hasStrict(await store.getOrder(order.number), { state: 'cancelled', refunded: 29 })
+    t.equal(getRefundedCents(stripe, order.page), 0)
+  }
+})
+
+t.test('a slow response from Stripe changes the amount of a cash refund only with a warning', async t => {
+  const order = await buyConfirmed()
+  const { promise: silence, resolve: respond } = Promise.withResolvers<undefined>()
+  stripe.rule = () => silence
+  t.teardown(() => (stripe.rule = null))
+  stripe.refund(order.page, { amount: 500 })
+
+  await openOrder(order, 'refund')
+  await dialog.getByLabel('Pay back with').selectOption('Cash')
+  await dialog.getByRole('button', { name: 'Record €29.00 refund' }).waitFor()
+
+  respond(undefined)
+  await dialog.getByText('This order changed in the meantime.').waitFor()
+  await confirm('Record €24.00 refund')
+})
+
 t.test('an order and its shipping dialog warn of a product that is missing from another order', async () => {
   const [reported, waiting] = [await buyConfirmed(), await buyConfirmed()]
   await store.requestOrThrow('PATCH', `/orders/${reported.number}`, { data: { missing: 'LP' } })

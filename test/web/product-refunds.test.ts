@@ -3,6 +3,7 @@ import type { Page } from 'playwright-core'
 import t, { type Test } from 'tap'
 import { browserErrors, findAccessibilityViolations, launchBrowser, openPage } from '../support/browser.ts'
 import { startMockSmtpServer } from '../support/mocks/smtp-server.ts'
+import { refusal } from '../support/mocks/stripe-api/errors.ts'
 import { buy, checkOut, getBuyerOrder } from '../support/store/buyer.ts'
 import { openStore, startStripe, storeOptions } from '../support/store/store-setup.ts'
 import { TestShop } from '../support/test-shop.ts'
@@ -75,6 +76,25 @@ async function countNews(orders: readonly { number: number; email: string }[]): 
   return orders.map(({ email }) => smtp.listEmailsTo(email).filter(({ text }) => text.includes(news)).length)
 }
 
+const listStates = (orders: readonly { number: number }[]) =>
+  Promise.all(orders.map(async ({ number }) => (await store.getOrder(number)).state))
+
+/** Returns the stock of each of these SKUs that is archived. */
+async function readArchivedStocks(...names: string[]): Promise<number[]> {
+  const archived = await store.requestOrThrow('GET', '/products?offSale')
+  return archived.filter(({ name }) => names.includes(name)).map(({ quantity }) => quantity)
+}
+
+/** Answers the refunds for these orders as Stripe does for a payment that is too old. */
+function refuseRefunds(t: Test, orders: readonly { page: string }[]): void {
+  const intentIds = orders.map(({ page }) => stripe.get(page).payment_intent)
+  stripe.rule = ({ path, params }) =>
+    path === '/v1/refunds' && intentIds.includes(params.payment_intent) && params.amount !== undefined
+      ? refusal(400, 'This payment is too old.')
+      : undefined
+  t.teardown(() => (stripe.rule = null))
+}
+
 const openAdmin = (t: Test, token = store.adminToken) => openPage(t, browser, `${store.url}/shop#token=${token}`)
 const click = (page: Page, name: string | RegExp) => page.getByRole('button', { name, exact: true }).click()
 const confirm = (page: Page) => click(page, /^Refund €/)
@@ -103,7 +123,7 @@ async function openPreview(t: Test, sku: string, token?: string): Promise<Page> 
   return page
 }
 
-t.test('six clicks refund a concert with 15 orders, and tell its buyers why', async t => {
+t.test('six clicks refund a concert with 15 orders, stop its sale, and tell its buyers why', async t => {
   // The tax is 10%, and the discount 20%.
   const [standing, seated] = await addConcert('Concert')
   const orders = []
@@ -131,7 +151,7 @@ t.test('six clicks refund a concert with 15 orders, and tell its buyers why', as
   await page.getByRole('navigation').getByRole('link', { name: 'Orders' }).click()
   await page.getByRole('link', { name: 'Buyers of a product' }).click()
   await page.getByRole('link', { name: 'Concert', exact: true }).click()
-  await page.getByText('15 orders selected').waitFor()
+  await page.getByText('15 orders · 18 units').waitFor()
   t.strictSame(await findAccessibilityViolations(page), [])
 
   await click(page, 'Refund')
@@ -146,34 +166,102 @@ t.test('six clicks refund a concert with 15 orders, and tell its buyers why', as
     '#15 Walk-in customer Paid in the Register. Pay the customer back yourself.',
   ])
 
-  await click(page, 'Refund €550.00')
-  t.equal(await readResult(page), 'Refunded €550.00 in 13 orders.')
+  t.strictSame(await readRows(page, 'Shipped or picked up'), ['#13 Buyer 13 €33.00'])
+
+  await click(page, 'Refund €517.00')
+  t.equal(await readResult(page), 'Refunded €517.00 in 12 orders.')
+  t.strictSame(await readRows(page, 'Shipped or picked up'), ['#13 Buyer 13 €33.00'])
+  t.strictSame(await readRows(page, 'Not refunded yet'), [])
   t.equal(await page.evaluate('clickCount'), 6)
   t.strictSame(await findAccessibilityViolations(page), [])
 
   const singleTickets = Array(6).fill([3300])
-  const others = [[8800], [7700], [3300], [5280], [3520], [3300, 3300], [3300], []]
+  const others = [[8800], [7700], [3300], [5280], [3520], [3300, 3300], [], []]
   t.strictSame(orders.map(listRefunds), [...singleTickets, ...others])
-  t.hasStrict(await store.getSales(), { charged: 702.1, refunded: 583, tax: 8.1 })
-  t.strictSame(await countNews(orders), Array(14).fill(1))
-  t.strictSame(await Promise.all([standing, seated, 'LP'].map(name => store.getStock(name))), [85, 97, 98])
-  t.equal((await store.requestOrThrow('GET', '/listings/concert')).isDraft, true)
+  t.hasStrict(await store.getSales(), { charged: 702.1, refunded: 550, tax: 11.1 })
+  t.strictSame(await countNews(orders), [...Array(12).fill(1), 0, 1])
+  t.strictSame(await readArchivedStocks(standing, seated), [85, 97])
+  t.equal(await store.getStock('LP'), 98)
   t.hasStrict(await store.getOrder(9), { state: 'placed', packed: false }, 'the record still ships')
+
+  await click(page, 'Close')
+  await page.getByText('3 orders · 3 units').waitFor()
+  await click(page, 'Refund')
+  await page.getByLabel('Include 1 shipped or picked-up order').check()
+  await click(page, 'Refund €33.00')
+  t.equal(await readResult(page), 'Refunded €33.00 in 1 order.')
+  t.hasStrict(await store.getSales(), { refunded: 583, tax: 8.1 })
+  t.strictSame(await countNews(orders), Array(14).fill(1))
 })
 
-t.test('a run whose tab closes after any step pays and emails each order once when it is repeated', async t => {
-  const steps = [/PUT \/listings$/, /POST \/page\/messages$/, /POST .*\/settle$/, /PATCH /, /POST .*\/refund$/]
+t.test('the screen lists the buyers by name, and prints a guest list for the chosen variants', async t => {
+  const [standing, seated] = await addConcert('Gala')
+  const zoe = await order({ [standing]: 3, [seated]: 1 }, 'Door', { name: 'Zoe' })
+  const adam = await order({ [seated]: 2 }, 'Post', { name: 'adam' })
+  const ben = await order({ [standing]: 1 }, 'Door', { name: 'Ben' })
+  await store.requestOrThrow('PATCH', `/orders/${zoe.number}`, { lines: [{ name: standing, returned: 1 }] })
+  await store.refund(zoe.number, { total: 30 })
+  await store.requestOrThrow('PATCH', `/orders/${adam.number}`, { packed: true })
+  await store.refund(ben.number, { total: 30 })
+
+  const cart = { lines: [{ name: standing, quantity: 1 }], delivery: 'Door' }
+  const [debit, canceledDebit, open] = [
+    await checkOut(store, cart),
+    await checkOut(store, cart),
+    await checkOut(store, cart),
+  ]
+  for (const { page } of [debit, canceledDebit]) {
+    stripe.pay(page, { delayed: true, name: 'Émile' })
+    await getBuyerOrder(store, page)
+  }
+  await store.requestOrThrow('PATCH', `/orders/${canceledDebit.number}`, { state: 'cancelled' })
+  const reservation = { lines: cart.lines, hold: 3600 }
+  const reserved = await store.requestOrThrow('POST', '/orders', reservation, { 'idempotency-key': 'page-hold' })
+
+  const page = await openBuyers(t, standing)
+  const readTexts = async (selector: string) =>
+    (await page.locator(selector).allInnerTexts()).map(text => text.replaceAll(/\s+/g, ' ').trim())
+
+  await page.getByText('4 orders · 7 units').waitFor()
+  t.strictSame(await readTexts('.buyer-orders li'), [
+    `#${adam.number} adam 2 × Seated Shipped`,
+    `#${debit.number} Émile 1 × Standing Payment pending`,
+    `#${zoe.number} Zoe 2 × Standing · 1 × Seated To prepare`,
+    `#${reserved.number} Walk-in customer 1 × Standing Unpaid`,
+    `#${open.number} Online customer 1 × Standing In checkout`,
+    `#${ben.number} Ben Refunded`,
+  ])
+
+  await page.getByLabel('Seated').uncheck()
+  await page.getByText('3 orders · 4 units').waitFor()
+  await click(page, 'Print')
+  await page.getByText('Total: 3 orders · 4 units').waitFor()
+  t.strictSame(await readTexts('.guest-list tbody tr'), [
+    `Émile · Unpaid #${debit.number} 1 × Standing`,
+    `Zoe #${zoe.number} 2 × Standing`,
+    `Walk-in customer · Unpaid #${reserved.number} 1 × Standing`,
+  ])
+  t.strictSame(await findAccessibilityViolations(page), [])
+})
+
+t.test('a run whose tab closes after any step pays, cancels and emails once when it is repeated', async t => {
+  const steps = [/^DELETE /, /messages .*"text"/, /settle /, /^PATCH .*returned/, /refund /, /^PATCH .*cancelled/]
+
+  // The shop doesn't cancel an order by itself while its refund is pending.
+  stripe.refundStatus = 'pending'
+  t.teardown(() => (stripe.refundStatus = 'succeeded'))
 
   for (const [index, step] of steps.entries()) {
     const [sku] = await addConcert(`Night${index}`)
     const orders = [await order({ [sku]: 2 }, 'Box office'), await order({ [sku]: 1, LP: 1 }, 'Post')]
+    orders.push(await order({ [sku]: 1 }, 'Door', { discount: 3000 }), await order({ [sku]: 1 }))
     const page = await openPreview(t, sku)
 
     // The step's first request reaches the shop, but the page gets no response to any of them.
     await page.evaluate(`{
       const send = fetch
       window.fetch = (url, options = {}) => {
-        const isStep = ${step}.test(options.method + ' ' + url.slice(1)) && !options.body?.includes('preview')
+        const isStep = ${step}.test([options.method, url, options.body].join(' ')) && !options.body?.includes('preview')
         if (!isStep) return send(url, options)
         window.request ??= send(url, options).then(() => (window.isApplied = true))
         return new Promise(() => {})
@@ -193,9 +281,15 @@ t.test('a run whose tab closes after any step pays and emails each order once wh
     await confirm(repeated)
     await readResult(repeated)
     await repeated.close()
-    t.strictSame(orders.map(listRefunds), [[6200], [3000]], String(step))
-    t.strictSame(await countNews(orders), [1, 1])
-    t.equal(await store.getStock(sku), 97)
+    t.strictSame(orders.map(listRefunds), [[6200], [3000], [], [3000]], String(step))
+    t.strictSame(await listStates(orders), ['cancelled', 'placed', 'cancelled', 'cancelled'])
+    t.strictSame(await countNews(orders), [1, 1, 1, 1])
+    t.strictSame(await readArchivedStocks(sku), [95])
+
+    const canceled = orders.toSpliced(1, 1)
+    const countNotices = ({ email }) => smtp.listEmailsTo(email).filter(({ text }) => /We canceled/.test(text)).length
+    await waitFor('the cancellation emails', () => canceled.every(order => countNotices(order) > 0))
+    t.strictSame(canceled.map(countNotices), [1, 1, 1])
   }
 })
 
@@ -209,7 +303,7 @@ t.test('the last message is offered again for 30 days, unless all orders were pl
   await checkbox.uncheck()
   await click(page, 'Refund')
   await page.getByLabel('Message to the buyers').fill(news)
-  await page.getByLabel('Make the product a draft').uncheck()
+  await page.getByLabel('Archive Weekly first').uncheck()
   await confirm(page)
   await readResult(page)
   await order({ [sku]: 1 })
@@ -234,7 +328,8 @@ t.test('a colleague who may only handle orders runs it at the same time, and nob
 
   const { token } = await store.requestOrThrow('POST', '/tokens', { name: 'colleague', may: ['orders'] })
   const pages = [await openPreview(t, sku), await openPreview(t, sku, token)]
-  t.equal(await pages[1].getByLabel('Make the product a draft').count(), 0)
+  t.equal(await pages[1].getByLabel('Archive').count(), 0)
+  t.equal(await pages[1].getByText('This stays on sale').count(), 1)
 
   await Promise.all(pages.map(confirm))
   await Promise.all(pages.map(readResult))
@@ -254,12 +349,12 @@ t.test('one variant is refunded, and the result has what is pending, unpaid, or 
   const page = await openBuyers(t, standing)
   await page.getByLabel('Seated').uncheck()
   await click(page, 'Refund')
-  await page.getByText('Nothing is restocked.').waitFor()
-  t.equal(await page.getByLabel('Make the product a draft').count(), 0)
+  await page.getByLabel('Archive Standing first').waitFor()
 
   const late = await checkOut(store, cart)
   stripe.refund(changed.page, { amount: 500 })
   stripe.refundStatus = 'pending'
+  t.teardown(() => (stripe.refundStatus = 'succeeded'))
   await click(page, 'Refund €60.00')
 
   await page.getByText('1 refund is pending. Your Stripe balance may be too low.').waitFor()
@@ -269,6 +364,33 @@ t.test('one variant is refunded, and the result has what is pending, unpaid, or 
     `#${debit.number} Debit Buyer Awaiting a bank debit`,
     `#${late.number} Online customer Still in checkout`,
   ])
+  t.strictSame(await readArchivedStocks(standing, seated), [96])
+})
+
+t.test('a run survives a colleague who archives the product, and leaves an order that they ship', async t => {
+  const [standing, seated] = await addConcert('Tour')
+  const orders = [await order({ [standing]: 1 }), await order({ [standing]: 1, LP: 1 }, 'Post')]
+  const page = await openPreview(t, standing)
+
+  for (const name of [standing, seated]) await store.requestOrThrow('DELETE', `/products/${name}`)
+  await store.requestOrThrow('PATCH', `/orders/${orders[1].number}`, { packed: true })
+  await page.getByLabel('Archive Tour first').waitFor({ state: 'detached' })
+
+  await click(page, 'Refund €60.00')
+  t.equal(await readResult(page), 'Refunded €30.00 in 1 order.')
+  t.strictSame(orders.map(listRefunds), [[3000], []])
+})
+
+t.test('an order needs a look if its other items leave the shipping unused', async t => {
+  const [poster] = await addConcert('Poster')
+  const [ticket] = await addConcert('Stream')
+  await store.requestOrThrow('PUT', '/listings', { listings: [{ id: 'stream', delivery: 'none' }] })
+  const charged = await order({ [poster]: 1, [ticket]: 1 }, 'Post')
+  const free = await order({ [poster]: 1, [ticket]: 1 }, 'Door')
+
+  const page = await openPreview(t, poster)
+  t.match(await readRows(page, 'Needs a look').then(String), RegExp(`^#${charged.number} .* need no shipping[^#]*$`))
+  t.match(await readRows(page, 'Will be refunded').then(String), RegExp(`^#${free.number} [^#]*€30.00$`))
 })
 
 t.test('staff who can’t see a draft are told that its variants are listed separately', async t => {
@@ -281,26 +403,62 @@ t.test('staff who can’t see a draft are told that its variants are listed sepa
   t.strictSame(await Promise.all(pages.map(page => page.getByText('as separate products').count())), [0, 1])
 })
 
-t.test('a failed refund stops the run', async t => {
+t.test("the run goes on after a refusal, lists it with Stripe's reason, and doesn't cancel that order", async t => {
   const [sku] = await addConcert('Finale')
   const orders = []
-  for (let count = 0; count < 5; count++) orders.push(await order({ [sku]: 1 }))
+  for (let count = 0; count < 5; count++) orders.push(await order({ [sku]: 1 }, 'Door', { name: 'Kim' }))
+  refuseRefunds(t, [orders[0]])
 
-  stripe.refundStatus = 'failed'
   const page = await openPreview(t, sku)
   await confirm(page)
-  await page.getByText('Stopped, because the refund for order').waitFor()
-  t.equal((await readRows(page, 'Not refunded yet')).length, 1)
-  t.strictSame(listRefunds(orders[4]), [])
+  t.equal(await readResult(page), 'Refunded €120.00 in 4 orders.')
+  t.equal(await page.getByText('Stripe refused 1 refund.').count(), 1)
+  t.strictSame(await readRows(page, 'Needs a look'), [
+    `#${orders[0].number} Kim A refund failed. Stripe’s message: “This payment is too old.”`,
+  ])
+  t.strictSame(await listStates(orders), ['placed', ...Array(4).fill('cancelled')])
+})
+
+t.test('ten refusals stop the run only if Stripe has accepted no refund', async t => {
+  const [sku] = await addConcert('Reunion')
+  const orders = []
+  for (let count = 0; count < 30; count++) orders.push(await order({ [sku]: 1 }))
+  refuseRefunds(t, orders.toSpliced(14, 1))
+
+  // Four orders are handled at a time, so up to three more have begun by the tenth refusal.
+  const page = await openPreview(t, sku)
+  await confirm(page)
+  await page.getByText('Stopped, because Stripe refused every refund so far.').waitFor()
+  const { length: refusedCount } = await readRows(page, 'Needs a look')
+  t.ok(refusedCount >= 10 && refusedCount <= 13, `${refusedCount} were refused`)
+
+  await click(page, 'Close')
+  await click(page, 'Refund')
+  await confirm(page)
+  t.equal(await readResult(page), 'Refunded €30.00 in 1 order.')
+  t.equal((await readRows(page, 'Needs a look')).length, 29)
   t.strictSame(browserErrors, [])
 })
 
-// This comes last, because the store refuses checkouts for a while after an outage.
-t.test('the run stops while Stripe is unreachable, instead of waiting for it in every order', async t => {
+// These come last, because the store refuses checkouts for a while after an outage.
+t.test('no message is sent while Stripe rejects the key', async t => {
   const [sku] = await addConcert('Blackout')
-  for (let count = 0; count < 5; count++) await order({ [sku]: 1 })
+  const orders = []
+  for (let count = 0; count < 5; count++) orders.push(await order({ [sku]: 1 }))
 
   const page = await openPreview(t, sku)
+  stripe.rule = () => refusal(401, 'Invalid API Key provided.')
+  t.teardown(() => (stripe.rule = null))
+
+  await confirm(page)
+  await page.getByText('Couldn’t check Stripe').waitFor()
+  t.strictSame(await countNews(orders), Array(5).fill(0))
+})
+
+t.test('the run stops while Stripe is unreachable, instead of waiting for it in every order', async t => {
+  const page = await openBuyers(t, 'Blackout-standing')
+  await click(page, 'Refund')
+  await page.getByLabel('Message to the buyers').fill('')
   const checkedOrders = new Set<string>()
   page.on('request', request => request.url().endsWith('/settle') && checkedOrders.add(request.url()))
   stripe.rule = () => 'cut'

@@ -43,7 +43,7 @@ t.test('the amount stays the same once the return is recorded', async t => {
 
 t.test('a free product is taken back, and only its fee is refunded', async t => {
   t.equal(plan({ paid: 0, lines: [tickets(0, 0)] }), 0)
-  t.equal(plan({ paid: 0, lines: [tickets(2, 0)] }), 'removed')
+  t.equal(plan({ paid: 0, lines: [tickets(2, 0)], state: 'cancelled' }), 'removed')
   t.equal(plan({ paid: 5, lines: [tickets(0, 0)] }), 5)
   t.equal(plan({ paid: 5, lines: [tickets(2, 0)] }), 5)
 })
@@ -51,8 +51,20 @@ t.test('a free product is taken back, and only its fee is refunded', async t => 
 t.test('a complete or pending refund counts as done', async t => {
   t.equal(plan({ state: 'cancelled', refunded: 65 }), 'refunded')
   t.equal(plan({ paid: 85, lines: [tickets(2), record()], refunded: 60 }), 'refunded')
-  t.equal(plan({ lines: [tickets(2)], payment: { pendingRefunds: 65 } }), 'pending')
+  t.equal(plan({ lines: [tickets(2)], payment: { pendingRefunds: 65 }, state: 'cancelled' }), 'pending')
   t.equal(plan({ key: 'page-1', payment: null, lines: [tickets(2)], refunded: 65 }), 'refunded')
+})
+
+t.test('an order that lacks only its cancellation is finished, unless it is packed or has other items', async t => {
+  const pending = { lines: [tickets(2)], payment: { pendingRefunds: 65 } }
+  t.equal(plan(pending), 0)
+  t.equal(plan({ ...pending, packed: undefined }), 0)
+  t.equal(plan({ ...pending, lines: [tickets()] }), 0, "a pending refund from Stripe's Dashboard")
+  t.equal(plan({ paid: 0, lines: [tickets(2, 0)] }), 0)
+
+  t.equal(plan({ ...pending, packed: true }), 'pending')
+  t.equal(plan({ ...pending, paid: 90, lines: [tickets(2), record()] }), 'pending')
+  t.equal(plan({ ...pending, payment: { pendingRefunds: 65, isTest: true } }), 'pending')
 })
 
 t.test('any other order is left alone, with the reason', async t => {

@@ -5,7 +5,7 @@ import t from 'tap'
 import { cachedOrders, cacheFetchedOrders, cacheOrders } from '../src/admin/orders/order-cache.ts'
 import { summarizeLines } from '../src/admin/orders/order-helpers.ts'
 import { canRefund, getOrderStatus } from '../src/admin/orders/order-status.ts'
-import { settleOrder, waiveRefund } from '../src/admin/orders/order-updates.ts'
+import { syncWithStripe, waiveRefund } from '../src/admin/orders/order-updates.ts'
 import {
   describeRefundEffects,
   explainNoRefund,
@@ -164,10 +164,10 @@ t.test('the summary doesn’t count a chargeback as a refund', async t => {
 t.test('the read of Stripe is skipped on an older server, but not after another error', async t => {
   const data = createOrder()
   mockApi(createFailure('NOT_FOUND', {}, 404), { data })
-  t.strictSame(await settleOrder(1), data)
+  t.strictSame(await syncWithStripe(1), data)
 
   mockApi(createFailure('STORE_CLOSED'), { data })
-  await t.rejects(settleOrder(1), { reason: 'STORE_CLOSED' })
+  await t.rejects(syncWithStripe(1), { reason: 'STORE_CLOSED' })
 })
 
 t.test('shipping is refunded with part of an order only on request', async t => {

@@ -1,4 +1,4 @@
-import { useState } from 'preact/hooks'
+import { useRef, useState } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
 import { useAsyncData } from '../../shared/ui/hooks.ts'
 import { ActionError } from '../orders/order-dialog.tsx'
@@ -18,34 +18,49 @@ const maxListedProducts = 50
 
 /** `#buyers` asks for a product, and `#buyers/SKU` shows the buyers of the product with that SKU. */
 export function BuyersView() {
-  const { data, error } = useAsyncData(() => Promise.all([loadListings(), loadArchivedProducts(), loadStoreInfo()]), [])
+  const load = () => Promise.all([loadListings(), loadArchivedProducts(), loadStoreInfo()])
+  const { data, error } = useAsyncData(load, [areProductsLoaded.value && products.value.size])
   const isLoaded = data !== null && areProductsLoaded.value
 
   // A canceled product may already be archived.
   const skus = new Map([...products.value, ...archivedProducts.value])
   const groups = isLoaded ? groupByListing(skus.values(), listingsBySku.value) : []
   const { itemId } = route.value
-  const product = groups.find(group => group.skus.some(({ name }) => name === itemId))
+  const product = useOpenedProduct(groups, itemId)
+
+  if (product !== undefined && itemId !== null) {
+    return (
+      <div class="narrow buyers">
+        <ProductBuyers key={itemId} product={product} href={buildHref('buyers', itemId)} />
+      </div>
+    )
+  }
 
   return (
     <div class="narrow buyers">
       <a class="back" href={buildHref('orders')}>
         ← {t('Orders')}
       </a>
-      {product ? (
-        <ProductBuyers key={itemId} product={product} />
-      ) : (
-        <>
-          <PageHeader
-            title={t('Buyers of a product')}
-            subtitle={t('Choose a product to email or refund its buyers.')}
-          />
-          <ActionError error={error} />
-          {isLoaded && <ProductPicker groups={groups} />}
-        </>
-      )}
+      <PageHeader
+        title={t('Buyers of a product')}
+        subtitle={t('Choose a product to list, email, or refund its buyers.')}
+      />
+      <ActionError error={error} />
+      {isLoaded && <ProductPicker groups={groups} />}
     </div>
   )
+}
+
+/**
+ * Returns the product with this SKU, as it was first found. Archiving takes a product out of `groups` for a moment,
+ * which would close its screen in the middle of a refund.
+ */
+function useOpenedProduct(groups: readonly ProductGroup[], sku: string | null): ProductGroup | undefined {
+  const opened = useRef<ProductGroup | undefined>(undefined)
+  const hasSku = (group: ProductGroup | undefined) => group?.skus.some(({ name }) => name === sku)
+
+  if (!hasSku(opened.current)) opened.current = groups.find(hasSku)
+  return opened.current
 }
 
 function ProductPicker({ groups }: { groups: readonly ProductGroup[] }) {

@@ -4,27 +4,34 @@ import { useAsyncData } from '../../shared/ui/hooks.ts'
 import { MessageDialog } from '../orders/message-composer.tsx'
 import { ActionError } from '../orders/order-dialog.tsx'
 import type { ProductGroup } from '../products/store-order.ts'
+import { buildHref, navigate, route } from '../state/router.ts'
 import { userCan } from '../state/shop-info.ts'
 import { Button } from '../ui/button.tsx'
 import { Checkbox } from '../ui/form.tsx'
 import { EmptyState, Notice, PageHeader } from '../ui/layout.tsx'
 import { toggleInSet } from '../ui/selection.ts'
-import { OrderRows } from './order-rows.tsx'
-import { fetchProductOrders, listOrderNumbers, type ProductOrder, selectByStatus } from './product-orders.ts'
+import { BuyerRows, describeTotal } from './buyer-rows.tsx'
+import { GuestList } from './guest-list.tsx'
+import { groupBuyers, listVariants } from './guests.ts'
+import { fetchProductOrders, listOrderNumbers, type ProductOrder } from './product-orders.ts'
 import { ProductRefundDialog } from './product-refund-dialog.tsx'
 
 /** What a dialog acts on stays as it was when the dialog opened. */
 type OpenDialog = { name: 'email' | 'refund'; skus: readonly string[]; rows: readonly ProductOrder[] }
 
-export function ProductBuyers({ product }: { product: ProductGroup }) {
+export function ProductBuyers({ product, href }: { product: ProductGroup; href: string }) {
   const [skippedSkus, setSkippedSkus] = useState<ReadonlySet<string>>(new Set())
   const [choices, setChoices] = useState<ReadonlyMap<number, boolean>>(new Map())
   const [dialog, setDialog] = useState<OpenDialog | null>(null)
 
-  const variants = product.listing?.variants ?? [{ name: product.key, values: [] }]
-  const skus = variants.map(({ name }) => name).filter(name => !skippedSkus.has(name))
+  const allVariants = listVariants(product)
+  const variants = allVariants.filter(({ name }) => !skippedSkus.has(name))
+  const skus = variants.map(({ name }) => name)
   const { rows, error, reload } = useProductOrders(skus)
 
+  if (route.value.action === 'print') return <GuestList title={product.title} variants={variants} backHref={href} />
+
+  const { guests, inCheckout, former } = groupBuyers(rows ?? [], variants)
   const isSelected = ({ order, plan }: ProductOrder) => choices.get(order.number) ?? plan.status !== 'done'
   const selected = rows?.filter(isSelected) ?? []
   const openDialog = (name: OpenDialog['name']) => () => setDialog({ name, skus, rows: selected })
@@ -34,16 +41,17 @@ export function ProductBuyers({ product }: { product: ProductGroup }) {
     const toggle = () => setChoices(new Map([...choices, ...group.map(row => [row.order.number, !isChecked] as const)]))
     return <input type="checkbox" aria-label={label} checked={isChecked} onChange={toggle} />
   }
-  const renderRows = (status: ProductOrder['plan']['status'], title: string) => (
-    <OrderRows title={title} rows={selectByStatus(rows ?? [], status)} renderCheckbox={renderCheckbox} />
-  )
 
   return (
     <>
+      <a class="back" href={buildHref('orders')}>
+        ← {t('Orders')}
+      </a>
       <PageHeader
         title={t('Buyers of {product}', { product: product.title })}
-        subtitle={t('{count} orders selected', { count: selected.length })}
+        subtitle={rows === null ? error === null && t('Loading orders…') : describeTotal(guests)}
       >
+        <Button disabled={guests.length === 0} onClick={() => navigate(`${href}/print`)} label={t('Print')} />
         <Button disabled={selected.length === 0} onClick={openDialog('email')} label={t('Email')} />
         <Button disabled={selected.length === 0} onClick={openDialog('refund')} label={t('Refund')} />
       </PageHeader>
@@ -55,12 +63,12 @@ export function ProductBuyers({ product }: { product: ProductGroup }) {
             )}
           </Notice>
         )}
-        {variants.length > 1 && (
+        {allVariants.length > 1 && (
           <fieldset class="row wrap" aria-label={t('Variants')}>
-            {variants.map(({ name, values }) => (
+            {allVariants.map(({ name, label }) => (
               <Checkbox
                 key={name}
-                label={values.join(' / ') || name}
+                label={label}
                 checked={!skippedSkus.has(name)}
                 onChange={() => setSkippedSkus(toggleInSet(skippedSkus, [name], !skippedSkus.has(name)))}
               />
@@ -69,12 +77,10 @@ export function ProductBuyers({ product }: { product: ProductGroup }) {
         )}
         <ActionError error={error} />
         {error !== null && <Button onClick={reload} label={t('Try again')} />}
-        {rows === null && error === null && <EmptyState text={t('Loading orders…')} />}
         {rows?.length === 0 && <EmptyState text={t('Nobody has ordered this.')} />}
-        {renderRows('ready', t('Paid online'))}
-        {renderRows('review', t('Needs a look'))}
-        {renderRows('unpaid', t('Not paid yet'))}
-        {renderRows('done', t('Already refunded'))}
+        <BuyerRows title={t('Buyers')} rows={guests} renderCheckbox={renderCheckbox} />
+        <BuyerRows title={t('Still in checkout')} rows={inCheckout} renderCheckbox={renderCheckbox} />
+        <BuyerRows title={t('Returned or refunded')} rows={former} renderCheckbox={renderCheckbox} />
       </div>
       {dialog?.name === 'email' && (
         <MessageDialog

@@ -4,7 +4,8 @@ import { sumAmounts } from '@bazaar/contract/api/money'
 import { isVoidPracticeSale } from '@bazaar/contract/api/order-status'
 import { ApiRequestError, apiGet, requestConcurrently } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
-import { hasBeenCharged } from '../orders/refund-plan.ts'
+import { hasBeenCharged, isStillInShop } from '../orders/refund-plan.ts'
+import { loadSkusWithoutShipping } from '../shipping/parcel-contents.ts'
 import { type ProductRefundPlan, planProductRefund } from './product-refund-plan.ts'
 
 /** The most orders that the screen lists. Refunding them takes about 40 minutes. */
@@ -18,6 +19,7 @@ export interface ProductOrder {
 /** The orders with any of these SKUs that are paid, or still may be, oldest first. */
 export async function fetchProductOrders(skus: readonly string[]): Promise<ProductOrder[]> {
   const orders = new Map<number, OrderWithBuyer>()
+  await loadSkusWithoutShipping()
 
   await requestConcurrently(skus, async sku => {
     const filter = `product=${encodeURIComponent(sku)}&limit=${maxOrdersPerPage}`
@@ -43,11 +45,14 @@ function isPurchaseOf(order: OrderWithBuyer, sku: string): boolean {
   if (type === 'sell' || payment?.isVoid || isVoidPracticeSale(order)) return false
   if (!lines.some(({ name, quantity }) => name === sku && quantity > 0)) return false
 
-  return state === 'held' || payment?.status === 'processing' || hasBeenCharged(order)
+  if (payment?.status === 'processing') return state !== 'cancelled'
+  return state === 'held' || hasBeenCharged(order)
 }
 
 export const selectByStatus = (rows: readonly ProductOrder[], status: ProductRefundPlan['status']): ProductOrder[] =>
   rows.filter(({ plan }) => plan.status === status)
+
+export const hasLeftShop = ({ order }: ProductOrder): boolean => !isStillInShop(order)
 
 export const listOrderNumbers = (rows: readonly ProductOrder[]): number[] => rows.map(({ order }) => order.number)
 

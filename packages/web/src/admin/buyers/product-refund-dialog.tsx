@@ -7,7 +7,8 @@ import { MessageComposer, useMessageDraft } from '../orders/message-composer.tsx
 import { sendMessage } from '../orders/messages.ts'
 import { ActionError } from '../orders/order-dialog.tsx'
 import { isOnlineOrder } from '../orders/order-helpers.ts'
-import { changeProducts } from '../products/bulk-changes.ts'
+import { syncWithStripe } from '../orders/order-updates.ts'
+import { archiveProducts } from '../products/bulk-changes.ts'
 import type { ProductGroup } from '../products/store-order.ts'
 import { refreshAlerts } from '../state/alerts.ts'
 import { formatCurrency } from '../state/format.ts'
@@ -16,13 +17,23 @@ import { userCan } from '../state/shop-info.ts'
 import { Button } from '../ui/button.tsx'
 import { Dialog, DialogActions } from '../ui/dialog.tsx'
 import { Checkbox } from '../ui/form.tsx'
-import { SumRow } from '../ui/layout.tsx'
-import { OrderRows } from './order-rows.tsx'
-import { listOrderNumbers, type ProductOrder, selectByStatus, sumPlannedRefunds } from './product-orders.ts'
+import { Notice, SumRow } from '../ui/layout.tsx'
+import { listVariants } from './guests.ts'
+import {
+  hasLeftShop,
+  listOrderNumbers,
+  type ProductOrder,
+  selectByStatus,
+  sumPlannedRefunds,
+} from './product-orders.ts'
 import { type ProductRefundOutcome, RefundResult } from './refund-result.tsx'
+import { RefundRows } from './refund-rows.tsx'
 import { refundProduct } from './refund-run.ts'
 
-/** A repeated run starts with the same message, because an order would get a retyped one again if it differed. */
+/**
+ * A repeated run starts with the last run's message. An order gets each text only once, so a retyped message with a
+ * small difference would reach the same buyers again.
+ */
 const lastRun = persistedSignal('refund-run', { skus: '', text: '', at: 0 }, safeLocalStorage)
 
 /** How long the last message is offered again. It leaves time for a bank debit to clear. */
@@ -37,12 +48,17 @@ interface ProductRefundDialogProps {
 }
 
 /** Shows the preview, then the progress, and then the result. */
-export function ProductRefundDialog({ product, skus, rows, onClose }: ProductRefundDialogProps) {
+export function ProductRefundDialog({ product, skus, rows: selected, onClose }: ProductRefundDialogProps) {
+  const [includesShipped, setIncludesShipped] = useState(false)
+  const shipped = selected.filter(hasLeftShop)
+  const rows = includesShipped ? selected : selected.filter(row => !hasLeftShop(row))
   const ready = selectByStatus(rows, 'ready')
   const recipients = listOrderNumbers(rows.filter(({ plan }) => plan.status !== 'unpaid'))
-  const message = useMessageDraft(recipients, getLastMessage(skus, rows))
-  const [wantsDraft, setWantsDraft] = useState(true)
-  const offersDraft = canMakeDraft(product, skus)
+  const message = useMessageDraft(recipients, getLastMessage(skus, selected))
+
+  const [wantsArchiving, setWantsArchiving] = useState(true)
+  const onSale = skus.flatMap(name => products.value.get(name) ?? [])
+  const canArchive = onSale.length > 0 && userCan('stock')
 
   const { run, isBusy, error } = useAction()
   const [doneCount, setDoneCount] = useState(0)
@@ -55,14 +71,17 @@ export function ProductRefundDialog({ product, skus, rows, onClose }: ProductRef
     const controller = new AbortController()
     setStopper(controller)
     lastRun.value = { skus: skus.join('\n'), text: message.text, at: Date.now() }
-    if (offersDraft && wantsDraft) await makeDraft(product)
+    if (canArchive && wantsArchiving) await archive({ ...product, skus: onSale })
+
+    // If Stripe is unreachable or rejects the key, this throws before any buyer is told of a refund.
+    if (message.canSend && ready[0] !== undefined) await syncWithStripe(ready[0].order.number)
 
     // A repeated run leaves out the orders that are already refunded, so all messages are queued before any refund.
     const sendsMessage = message.canSend && !controller.signal.aborted
     const sentMessage = sendsMessage ? await sendMessage(message.text, recipients) : null
 
     const result = await refundProduct(ready, { skus, signal: controller.signal, onProgress: setDoneCount })
-    setOutcome({ ...result, sentMessage })
+    setOutcome({ ...result, sentMessage, includesShipped })
     void refreshAlerts()
   }
 
@@ -92,21 +111,32 @@ export function ProductRefundDialog({ product, skus, rows, onClose }: ProductRef
 
   return (
     <Dialog key="preview" isWide title={title} onClose={onClose}>
-      <OrderRows title={t('Will be refunded')} rows={ready} />
+      <RefundRows title={t('Will be refunded')} rows={ready} />
       <div class="sums">
         <SumRow class="total" label={t('Total')} amount={amount} />
       </div>
       <p class="quiet">
         {t('The money goes to the original payment methods, and you can’t undo this. Nothing is restocked.')}
       </p>
-      <OrderRows title={t('Needs a look, and won’t be refunded')} rows={selectByStatus(rows, 'review')} />
-      <OrderRows title={t('Not paid yet')} rows={selectByStatus(rows, 'unpaid')} />
-      {offersDraft && (
+      <RefundRows title={t('Needs a look, and won’t be refunded')} rows={selectByStatus(rows, 'review')} />
+      <RefundRows title={t('Not paid yet')} rows={selectByStatus(rows, 'unpaid')} />
+      {!includesShipped && <RefundRows title={t('Shipped or picked up, and won’t be refunded')} rows={shipped} />}
+      {shipped.length > 0 && (
         <Checkbox
-          checked={wantsDraft}
-          onChange={() => setWantsDraft(!wantsDraft)}
-          label={t('Make the product a draft first, so that nobody else buys it online')}
+          checked={includesShipped}
+          onChange={() => setIncludesShipped(!includesShipped)}
+          label={t('Include {count} shipped or picked-up orders', { count: shipped.length })}
         />
+      )}
+      {canArchive && (
+        <Checkbox
+          checked={wantsArchiving}
+          onChange={() => setWantsArchiving(!wantsArchiving)}
+          label={describeArchiving(product, skus)}
+        />
+      )}
+      {onSale.length > 0 && !canArchive && (
+        <Notice title={t('This stays on sale')}>{t('Ask someone with the Products permission to archive it.')}</Notice>
       )}
       <MessageComposer draft={message} label={t('Message to the buyers (optional)')} extraEmailCount={ready.length} />
       <div class="stack dialog-footer">
@@ -132,13 +162,14 @@ function getLastMessage(skus: readonly string[], rows: readonly ProductOrder[]):
   return isRecent && hasEarlierOrder && last.skus === skus.join('\n') ? last.text : ''
 }
 
-function canMakeDraft({ listing }: ProductGroup, skus: readonly string[]): boolean {
-  const hasAllVariants = listing?.variants.every(({ name }) => skus.includes(name)) ?? true
-  const isOnSale = !listing?.isDraft && skus.some(name => products.value.has(name))
-  return hasAllVariants && isOnSale && userCan('stock')
+function describeArchiving(product: ProductGroup, skus: readonly string[]): string {
+  const variants = listVariants(product)
+  const chosen = variants.filter(({ name }) => skus.includes(name)).map(({ label }) => label)
+  const items = chosen.length === variants.length ? product.title : chosen.join(', ')
+  return t('Archive {items} first, to stop selling online and in the Register', { items })
 }
 
-async function makeDraft(product: ProductGroup): Promise<void> {
-  const [failure] = (await changeProducts([product], () => ({ isDraft: true }))).values()
+async function archive(product: ProductGroup): Promise<void> {
+  const [failure] = (await archiveProducts([product])).failures.values()
   if (failure !== undefined) throw failure
 }

@@ -8,11 +8,13 @@ import {
   getFailedRefundAmount,
   getOutstandingRefund,
   getRefundableAmount,
+  getRefundableShipping,
   isStillInShop,
   type Quantities,
   selectAllItems,
   withReturns,
 } from '../orders/refund-plan.ts'
+import { hasParcel, needsShipping } from '../shipping/parcel-contents.ts'
 import { isTestMode } from '../state/store-info.ts'
 
 /** Why staff have to decide on an order themselves. */
@@ -29,6 +31,7 @@ type ReviewReason =
   | 'settled'
   | 'otherAmount'
   | 'freeItems'
+  | 'unusedShipping'
 
 export interface PlannedRefund {
   readonly status: 'ready'
@@ -61,6 +64,9 @@ export function planProductRefund(order: OrderDetails, skus: readonly string[]):
 
   const hasRefunds = sumIssuedRefunds(order) > 0
   if ((hasRefunds && refundable === 0) || (quantities.size === 0 && amount === 0 && !order.waived)) {
+    const isOwnPayment = isPaidThroughStripe(order) && order.payment?.isTest === isTestMode.value
+    if (isOwnPayment && needsCancellation(returned)) return { status: 'ready', quantities, amount: 0, shipping: 0 }
+
     if (order.payment?.pendingRefunds) return { status: 'done', reason: 'pending' }
     return { status: 'done', reason: hasRefunds ? 'refunded' : 'removed' }
   }
@@ -73,8 +79,16 @@ export function planProductRefund(order: OrderDetails, skus: readonly string[]):
   const cancelsOtherItems = hasOtherItems && amount > 0 && amount === refundable && order.packed !== true
   if (cancelsOtherItems) return { status: 'review', reason: 'freeItems' }
 
+  // The other items may need no shipping, such as a ticket. The shipping was then charged only for this product.
+  const losesParcel = hasOtherItems && isStillInShop(order) && skus.some(needsShipping) && !hasParcel(returned)
+  if (losesParcel && getRefundableShipping(order) > 0) return { status: 'review', reason: 'unusedShipping' }
+
   return { status: 'ready', quantities, amount, shipping: sumAmounts([amount, -due]) }
 }
+
+/** The shop cancels such an order by itself only once a refund has succeeded, so never if the order was free. */
+export const needsCancellation = (order: OrderDetails): boolean =>
+  order.state === 'placed' && order.packed !== true && selectAllItems(order).size === 0
 
 /** With one of these, it's uncertain whether the customer has their money, whatever the totals say. */
 function findPaymentProblem(order: OrderDetails): ReviewReason | null {

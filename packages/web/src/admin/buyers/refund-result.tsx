@@ -6,17 +6,26 @@ import { ActionError } from '../orders/order-dialog.tsx'
 import { formatCurrency } from '../state/format.ts'
 import { getErrorMessages } from '../ui/error-messages.ts'
 import { Notice } from '../ui/layout.tsx'
-import { OrderRows } from './order-rows.tsx'
-import { fetchProductOrders, listOrderNumbers, selectByStatus, sumPlannedRefunds } from './product-orders.ts'
+import {
+  fetchProductOrders,
+  hasLeftShop,
+  listOrderNumbers,
+  type ProductOrder,
+  selectByStatus,
+  sumPlannedRefunds,
+} from './product-orders.ts'
+import { RefundRows } from './refund-rows.tsx'
 import type { RefundRunResult } from './refund-run.ts'
 
 export interface ProductRefundOutcome extends RefundRunResult {
   readonly sentMessage: SentMessage | null
+  /** Whether the run included the orders that are shipped or picked up. */
+  readonly includesShipped: boolean
 }
 
 /** Reads the orders again, so that it also lists those that were placed or changed during the run. */
 export function RefundResult({ outcome, skus }: { outcome: ProductRefundOutcome; skus: readonly string[] }) {
-  const { finished, errors, sentMessage } = outcome
+  const { finished, refusedCount, errors, sentMessage, includesShipped } = outcome
   const { data: rows, error } = useAsyncData(() => fetchProductOrders(skus), [])
 
   if (error !== null) {
@@ -34,7 +43,10 @@ export function RefundResult({ outcome, skus }: { outcome: ProductRefundOutcome;
   const pendingCount = done.length - complete.size
   const refunded = finished.filter(({ order }) => complete.has(order.number))
   const amount = formatCurrency(sumPlannedRefunds(refunded))
-  const remaining = selectByStatus(rows, 'ready')
+  const isLeftOut = (row: ProductOrder) => !includesShipped && hasLeftShop(row)
+  const included = rows.filter(row => !isLeftOut(row))
+  const shipped = rows.filter(row => isLeftOut(row) && row.plan.status !== 'done')
+  const remaining = selectByStatus(included, 'ready')
   const unpaid = selectByStatus(rows, 'unpaid')
 
   return (
@@ -46,16 +58,22 @@ export function RefundResult({ outcome, skus }: { outcome: ProductRefundOutcome;
       {[...new Set(errors.flatMap(getErrorMessages))].map(message => (
         <Notice key={message} isAlert title={message} />
       ))}
+      {refusedCount > 0 && (
+        <Notice isAlert title={t('Stripe refused {count} refunds.', { count: refusedCount })}>
+          {t('The reasons are below. Open each order to refund it again, or to record that you paid it another way.')}
+        </Notice>
+      )}
       {pendingCount > 0 && (
         <Notice title={t('{count} refunds are pending.', { count: pendingCount })}>
           {t('Your Stripe balance may be too low. Check it in Stripe’s Dashboard.')}
         </Notice>
       )}
-      <OrderRows title={t('Not refunded yet')} rows={remaining} />
+      <RefundRows title={t('Not refunded yet')} rows={remaining} />
       {remaining.length > 0 && <p>{t('Run the refund again to finish these orders. Nobody is paid twice.')}</p>}
-      <OrderRows title={t('Not paid yet')} rows={unpaid} />
+      <RefundRows title={t('Not paid yet')} rows={unpaid} />
       {unpaid.length > 0 && <p>{t('These customers may still pay, so run the refund again later.')}</p>}
-      <OrderRows title={t('Needs a look')} rows={selectByStatus(rows, 'review')} />
+      <RefundRows title={t('Needs a look')} rows={selectByStatus(included, 'review')} />
+      <RefundRows title={t('Shipped or picked up, and not refunded')} rows={shipped} />
       {sentMessage && <SkippedOrders skipped={sentMessage.skipped} />}
     </>
   )

@@ -3,11 +3,12 @@ import type { OrderDetails } from '@bazaar/contract'
 import { sumIssuedRefunds } from '@bazaar/contract/api/money'
 import { ApiRequestError, delay, requestConcurrently } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
-import { refundOrder, sendOrderUpdate, settleOrder } from '../orders/order-updates.ts'
-import { createReturnChange } from '../orders/refund-plan.ts'
+import { isRefundUnderway } from '../orders/order-status.ts'
+import { refundOrder, sendOrderUpdate, syncWithStripe } from '../orders/order-updates.ts'
+import { createReturnChange, isStillInShop } from '../orders/refund-plan.ts'
 import { BulkRun } from '../state/bulk-run.ts'
 import { type ProductOrder, sumPlannedRefunds } from './product-orders.ts'
-import { type PlannedRefund, planProductRefund } from './product-refund-plan.ts'
+import { needsCancellation, type PlannedRefund, planProductRefund } from './product-refund-plan.ts'
 
 /**
  * With four orders at a time, this allows four per second. Each costs four of the 25 requests per second that Stripe
@@ -15,9 +16,13 @@ import { type PlannedRefund, planProductRefund } from './product-refund-plan.ts'
  */
 const minOrderDurationMs = 1000
 
+/** If Stripe refuses this many refunds before it accepts one, the cause is probably the account, not the payments. */
+const maxInitialRefusals = 10
+
 export interface RefundRunResult {
   /** The orders that this run has finished, as they were previewed. Their refunds may be pending. */
   readonly finished: readonly ProductOrder[]
+  readonly refusedCount: number
   readonly errors: readonly ApiRequestError[]
 }
 
@@ -34,16 +39,21 @@ export async function refundProduct(
 ): Promise<RefundRunResult> {
   const run = new BulkRun<ProductOrder>()
   const finished: ProductOrder[] = []
+  let refusedCount = 0
   let orderCount = 0
 
+  const isAllRefused = () => refusedCount >= maxInitialRefusals && sumPlannedRefunds(finished) === 0
+
   await requestConcurrently(previewed, async row => {
+    if (isAllRefused()) run.fatalError ??= createRefusalsError()
     if (signal.aborted || run.fatalError !== null) return
     const pause = delay(minOrderDurationMs)
 
     await run.attempt([row], async () => {
       const outcome = await refundAsPreviewed(row, skus)
       if (outcome === 'finished') finished.push(row)
-      if (outcome === 'failed') run.fatalError = createStoppedError(row.order)
+      if (outcome === 'refused') refusedCount++
+      if (outcome === 'unconfirmed') run.fatalError = createUnconfirmedError(row.order)
     })
 
     onProgress(++orderCount)
@@ -52,33 +62,45 @@ export async function refundProduct(
 
   // An order that someone else has changed is no error. The result lists it as it is now.
   const failures = [...run.failures.values()].filter(({ reason }) => reason !== 'CHANGED')
-  return { finished, errors: run.fatalError === null ? failures : [run.fatalError] }
+  return { finished, refusedCount, errors: run.fatalError === null ? failures : [run.fatalError] }
 }
 
-const createStoppedError = ({ number }: OrderDetails): ApiRequestError =>
-  new ApiRequestError('INVALID', t('Stopped, because the refund for order #{number} didn’t go through.', { number }))
+const createRefusalsError = (): ApiRequestError =>
+  new ApiRequestError('INVALID', t('Stopped, because Stripe refused every refund so far.'))
 
-/** The return comes first. If the tab then closes, the order shows what is due, and the next run pays it. */
+const createUnconfirmedError = ({ number }: OrderDetails): ApiRequestError =>
+  new ApiRequestError(
+    'INVALID',
+    t('Stopped, because Stripe hasn’t confirmed the refund for order #{number}.', { number }),
+  )
+
+/** Records the return, refunds, and cancels. If the tab closes in between, the next run takes the remaining steps. */
 async function refundAsPreviewed(
   previewed: ProductOrder,
   skus: readonly string[],
-): Promise<'finished' | 'changed' | 'failed'> {
+): Promise<'finished' | 'changed' | 'refused' | 'unconfirmed'> {
   const confirmPlan = (order: OrderDetails): PlannedRefund | null => {
     const plan = planProductRefund(order, skus)
-    return plan.status === 'ready' && plan.amount === sumPlannedRefunds([previewed]) ? plan : null
+    const hasJustLeft = isStillInShop(previewed.order) && !isStillInShop(order)
+    return plan.status === 'ready' && plan.amount === sumPlannedRefunds([previewed]) && !hasJustLeft ? plan : null
   }
 
-  const settled = await settleOrder(previewed.order.number)
-  const plan = confirmPlan(settled)
+  let order: OrderDetails = await syncWithStripe(previewed.order.number)
+  const plan = confirmPlan(order)
   if (plan === null) return 'changed'
 
-  const change = createReturnChange(settled, plan.quantities, false)
-  const returned = change === null ? settled : await sendOrderUpdate(settled, change)
-  if (plan.amount === 0) return 'finished'
+  const change = createReturnChange(order, plan.quantities, false)
+  if (change !== null) order = await sendOrderUpdate(order, change)
 
-  // A return that a colleague has just recorded succeeds whatever the version. They may have refunded it, too.
-  if (confirmPlan(returned) === null) return 'changed'
+  if (plan.amount > 0) {
+    // A return that a colleague has just recorded succeeds whatever the version. They may have refunded it, too.
+    if (confirmPlan(order) === null) return 'changed'
 
-  const refunded = await refundOrder(returned, plan.amount)
-  return sumIssuedRefunds(refunded) > sumIssuedRefunds(returned) ? 'finished' : 'failed'
+    const earlierRefunds = sumIssuedRefunds(order)
+    order = await refundOrder(order, plan.amount)
+    if (sumIssuedRefunds(order) <= earlierRefunds) return isRefundUnderway(order) ? 'unconfirmed' : 'refused'
+  }
+
+  if (needsCancellation(order)) await sendOrderUpdate(order, { state: 'cancelled', restock: false })
+  return 'finished'
 }

@@ -104,16 +104,18 @@ export function ReservationDialog({ state }: { state: DialogState }) {
 
 export function CancelDialog({ state }: { state: DialogState }) {
   const { order } = state
-  const isCheckingStripe = useStripeCheck(state)
   const isPaid = order.state === 'placed'
   const restockChoice = useRestockChoice(order, { isOnByDefault: !isPaid || isStillInShop(order) })
   const [method, setMethod] = useState<RefundMethod>()
+  const stripeCheck = useStripeCheck(state, method)
   const title = t('Cancel order #{number}?', { number: order.number })
+  const methodField = <RefundMethodField key="method" order={order} method={method} onChange={setMethod} />
 
-  if (isCheckingStripe) {
+  if (stripeCheck.isChecking) {
     return (
       <OrderDialog state={state} title={title} dismissLabel={t('Keep order')}>
-        <StripeCheckStatus />
+        <StripeCheckStatus {...stripeCheck} />
+        {stripeCheck.offersOtherMethods && methodField}
       </OrderDialog>
     )
   }
@@ -149,7 +151,7 @@ export function CancelDialog({ state }: { state: DialogState }) {
   return (
     <OrderDialog state={state} title={title} action={action} dismissLabel={t('Keep order')}>
       <EarlierRefunds order={order} />
-      {refundsNow && canRefund(order) && <RefundMethodField order={order} method={method} onChange={setMethod} />}
+      {refundsNow && canRefund(order) && methodField}
       {refundsNow && (
         <p>{method ? manualRefundHint : t('{amount} goes back to the original payment method.', values)}</p>
       )}

@@ -43,8 +43,8 @@ export interface DialogState {
   readonly isBusy: boolean
   readonly error: ApiRequestError | null
   readonly close: () => void
-  /** Shows the order that `load` returns, or else its error. If the order's status has changed, it says so. */
-  readonly reload: (load: () => Promise<OrderWithBuyer>) => Promise<unknown>
+  /** Shows the order that `load` returns, or else its error. By default, it says so only if the status has changed. */
+  readonly reload: (load: () => Promise<OrderWithBuyer>, assertSame?: typeof assertSameStatus) => Promise<unknown>
   /** Closes the dialog if the action succeeds. */
   readonly submit: (action: () => Promise<unknown>) => Promise<void>
 }
@@ -55,11 +55,11 @@ export function useDialogState(latest: OrderWithBuyer): DialogState {
   const { run, isBusy, error } = useAction()
   const close = () => closeDialog(order.number, name)
 
-  const reload = (load: () => Promise<OrderWithBuyer>) =>
+  const reload = (load: () => Promise<OrderWithBuyer>, assertSame = assertSameStatus) =>
     run(async () => {
       const loaded = await load()
       setOrder(loaded)
-      assertSameStatus(order, loaded)
+      assertSame(order, loaded)
     })
 
   const submit = async (action: () => Promise<unknown>) => {

@@ -1,4 +1,4 @@
-import type { OrderDetails, OrderLine, RefundMethod } from '@bazaar/contract'
+import type { OrderDetails, OrderLine, OrderWithBuyer, RefundMethod } from '@bazaar/contract'
 import { sumIssuedRefunds } from '@bazaar/contract/api/money'
 import { storeKeyPrefix } from '@bazaar/contract/api/order-status'
 import { getOriginalNumber } from '@bazaar/contract/log/original-numbers'
@@ -68,7 +68,7 @@ export const getOrderedTitle = ({ lines }: OrderDetails, name: string): string =
 const formatUnits = (title: string, units: number): string => (units > 1 ? `${units} × ${title}` : title)
 
 /** Once an order is shipped or ready, a full refund in Stripe's Dashboard neither cancels it nor records a return. */
-function isRefundedWithoutReturn(order: OrderDetails): boolean {
+export function isRefundedWithoutReturn(order: OrderDetails): boolean {
   const hasPaidItems = order.lines.some(({ price, quantity, returned }) => price > 0 && returned < quantity)
   return hasPaidItems && sumIssuedRefunds(order) > 0 && getRefundableAmount(order) === 0 && !order.payment?.chargedBack
 }
@@ -89,3 +89,9 @@ export function summarizeLines(order: OrderDetails): string {
 /** The customer number that an integration has set. The online store's own is only there to apply purchase limits. */
 export const getCustomerNumber = (order: OrderDetails): string | undefined =>
   isOnlineOrder(order) || isRegisterOrder(order) ? undefined : order.customer
+
+/** Returns what the seller knows the customer by, or undefined if the order says nothing about them. */
+export function getCustomerName(order: OrderWithBuyer): string | undefined {
+  const reference = isOnlineOrder(order) ? undefined : order.reference
+  return order.buyer?.name || order.buyer?.email || reference || getCustomerNumber(order)
+}

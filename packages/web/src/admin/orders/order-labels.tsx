@@ -8,7 +8,7 @@ import { dateLocale, t } from '../../shared/i18n.ts'
 import { formatTimeOfDay, toShopDate } from '../state/format.ts'
 import { shopTimeZone, today } from '../state/time-zone.ts'
 import { Badge } from '../ui/layout.tsx'
-import { getCustomerNumber, isLoadTestOrder, isOnlineOrder, isRegisterOrder } from './order-helpers.ts'
+import { isLoadTestOrder, isOnlineOrder, isRegisterOrder } from './order-helpers.ts'
 import { getOrderStatus } from './order-status.ts'
 
 export function StatusBadge({ order }: { order: OrderWithBuyer }) {
@@ -21,12 +21,6 @@ export function TestBadge({ order }: { order: OrderWithBuyer }) {
   const isVoid = order.payment?.isVoid || isVoidPracticeSale(order)
   if (!isVoid && !order.payment?.isTest) return null
   return <Badge tone="test">{isVoid ? t('Voided test') : t('Test')}</Badge>
-}
-
-/** Returns what the seller knows the customer by, or undefined if the order says nothing about them. */
-export function getCustomerName(order: OrderWithBuyer): string | undefined {
-  const reference = isOnlineOrder(order) ? undefined : order.reference
-  return order.buyer?.name || order.buyer?.email || reference || getCustomerNumber(order)
 }
 
 export function describeUnknownCustomer(order: OrderWithBuyer): string {

@@ -11,8 +11,8 @@ import { handleRowClick, SplitView } from '../ui/split-view.tsx'
 import { cachedOrders, listedOrderNumbers } from './order-cache.ts'
 import { exportOrders } from './order-export.ts'
 import { OrderFilters, OrderTabs } from './order-filters.tsx'
-import { summarizeLines } from './order-helpers.ts'
-import { describeUnknownCustomer, formatOrderTime, getCustomerName, StatusBadge, TestBadge } from './order-labels.tsx'
+import { getCustomerName, summarizeLines } from './order-helpers.ts'
+import { describeUnknownCustomer, formatOrderTime, StatusBadge, TestBadge } from './order-labels.tsx'
 import {
   isLoadingOrders,
   loadOrders,

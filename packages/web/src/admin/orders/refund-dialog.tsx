@@ -55,10 +55,10 @@ function useChoice<Choice>(order: OrderDetails, getDefault: () => Choice): [Choi
 
 export function RefundDialog({ state }: { state: DialogState }) {
   const { order } = state
-  const isCheckingStripe = useStripeCheck(state)
   const [selection, setSelection] = useChoice<RefundDraft>(order, () => getDefaultSelection(order))
   const [reason, setReason] = useState('')
   const [method, setMethod] = useState(getDefaultRefundMethod(order))
+  const stripeCheck = useStripeCheck(state, method)
 
   const { quantities, includesShipping, typedAmount } = selection
   const selectItems = (chosen: Quantities) => setSelection(chooseItems(order, selection, chosen))
@@ -72,10 +72,13 @@ export function RefundDialog({ state }: { state: DialogState }) {
   const { restock } = restockChoice
 
   const title = t('Refund order #{number}', { number: order.number })
-  if (isCheckingStripe) {
+  const methodField = <RefundMethodField key="method" order={order} method={method} onChange={setMethod} />
+
+  if (stripeCheck.isChecking) {
     return (
       <OrderDialog state={state} title={title}>
-        <StripeCheckStatus />
+        <StripeCheckStatus {...stripeCheck} />
+        {stripeCheck.offersOtherMethods && methodField}
       </OrderDialog>
     )
   }
@@ -119,7 +122,7 @@ export function RefundDialog({ state }: { state: DialogState }) {
         <Checkbox checked disabled label={t('Refund shipping (covered by an earlier refund)')} />
       )}
       {(quantities.size > 0 || cancels) && <RestockField choice={restockChoice} label={t('Put items back in stock')} />}
-      <RefundMethodField order={order} method={method} onChange={setMethod} />
+      {methodField}
       <Field
         label={t('Refund amount')}
         hint={describeRefundEffects(order, quantities, amount, method)}

@@ -1,27 +1,59 @@
 /** A dialog that refunds reads Stripe first, because the shop may not have noticed a refund in Stripe's Dashboard. */
-import type { OrderDetails } from '@bazaar/contract'
+import type { OrderDetails, RefundMethod } from '@bazaar/contract'
 import { sumIssuedRefunds } from '@bazaar/contract/api/money'
-import { useEffect, useState } from 'preact/hooks'
+import { useEffect, useRef, useState } from 'preact/hooks'
+import { catchApiError } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
 import { formatCurrency } from '../state/format.ts'
 import type { DialogState } from './order-dialog.tsx'
 import { isPaidThroughStripe } from './order-helpers.ts'
-import { settleOrder } from './order-updates.ts'
+import { canRefund } from './order-status.ts'
+import { assertSameStatus, assertSameVersion, syncWithStripe } from './order-updates.ts'
+import { getRefundableAmount } from './refund-plan.ts'
 
-/** Returns true while Stripe is being read. A failure is only shown, so that staff can still pay back another way. */
-export function useStripeCheck({ order, reload }: DialogState): boolean {
-  const [isChecking, setChecking] = useState(isPaidThroughStripe(order))
+/** How long a dialog waits for Stripe before staff can choose to pay back another way. */
+const maxExclusiveWaitMs = 3000
 
-  useEffect(() => {
-    if (isChecking) void reload(() => settleOrder(order.number)).then(() => setChecking(false))
-  }, [])
-
-  return isChecking
+interface StripeCheck {
+  /** While this is true, the dialog must show no amount. */
+  readonly isChecking: boolean
+  /** Whether Stripe is slow, so that the dialog offers the other ways to pay back. */
+  readonly offersOtherMethods: boolean
 }
 
-export const StripeCheckStatus = () => (
+/** Reads Stripe when the dialog opens. A failure is only shown, so that staff can still pay back another way. */
+export function useStripeCheck(state: DialogState, method: RefundMethod | undefined): StripeCheck {
+  const { order } = state
+  const [status, setStatus] = useState<'waiting' | 'slow' | 'done'>(isPaidThroughStripe(order) ? 'waiting' : 'done')
+  const needsStripe = method === undefined && getRefundableAmount(order) > 0
+  const isChecking = status === 'waiting' || (status === 'slow' && needsStripe)
+
+  const latest = useRef({ state, isChecking })
+  latest.current = { state, isChecking }
+
+  useEffect(() => {
+    if (status === 'done') return
+
+    const timer = setTimeout(() => setStatus('slow'), maxExclusiveWaitMs)
+    const read = syncWithStripe(order.number)
+
+    void catchApiError(() => read).then(async () => {
+      clearTimeout(timer)
+
+      // Staff may already see an amount, or be recording it. A late response mustn't change it without saying so.
+      const { state, isChecking } = latest.current
+      if (!state.isBusy) await state.reload(() => read, isChecking ? assertSameStatus : assertSameVersion)
+      setStatus('done')
+    })
+  }, [])
+
+  return { isChecking, offersOtherMethods: status === 'slow' && canRefund(order) }
+}
+
+export const StripeCheckStatus = ({ offersOtherMethods }: StripeCheck) => (
   <p class="quiet" role="status">
-    {t('Checking Stripe for earlier refunds…')}
+    {t('Checking Stripe for earlier refunds…')}{' '}
+    {offersOtherMethods && t('This is taking a while. If you pay the customer yourself, you can record that now.')}
   </p>
 )
 

@@ -2,19 +2,14 @@
 
 import type { OrderWithBuyer } from '@bazaar/contract'
 import { describeObstacle } from '@bazaar/products'
-import { useEffect, useLayoutEffect, useState } from 'preact/hooks'
-import { printPage } from '../../shared/event-stream.ts'
+import { useLayoutEffect } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
 import type { Slots } from '../../shared/ui/components.tsx'
-import { useAction } from '../../shared/ui/hooks.ts'
 import { cachedOrders, loadOrdersToShip, loadRoutedOrder } from '../orders/order-cache.ts'
 import { formatInteger } from '../state/format.ts'
-import { areProductsLoaded, indexByName } from '../state/product-state.ts'
+import { indexByName } from '../state/product-state.ts'
 import { buildHref } from '../state/router.ts'
-import { storeInfo } from '../state/store-info.ts'
-import { Button } from '../ui/button.tsx'
-import { ErrorAlert } from '../ui/form.tsx'
-import { EmptyState, Notice, PageHeader } from '../ui/layout.tsx'
+import { Notice } from '../ui/layout.tsx'
 import { useProductSearch } from '../ui/product-search.tsx'
 import { getDisplayedSku } from '../ui/sku.ts'
 import { Thumbnail } from '../ui/thumbnail.tsx'
@@ -22,6 +17,7 @@ import { MissingAddressNotice } from './notices.tsx'
 import { rememberPrintedSlips } from './outdated-slips.tsx'
 import { PackingSlip } from './packing-slip.tsx'
 import { getParcelLines } from './parcel-contents.ts'
+import { PrintPage, type PrintPageProps } from './print-page.tsx'
 import { selectedNumbers, targetOrders } from './selection.ts'
 import { getNotes, lacksAddress, maxBatchOrders, pickupOrders, shippableOrders } from './ship-orders.ts'
 
@@ -159,52 +155,5 @@ function PickListRow({ name, title, lines }: PickListRowProps) {
       </span>
       <b class="money">{t('Qty {units}', { units: formatInteger(totalUnits) })}</b>
     </li>
-  )
-}
-
-interface PrintPageProps extends Slots<'notices' | 'children'> {
-  title: string
-  isEmpty: boolean
-  backHref: string
-  /** Rereads the orders. A corrected address causes no order event, so the cached one may be out of date. */
-  load: () => Promise<unknown>
-}
-
-function PrintPage({ title, isEmpty, backHref, load, notices, children }: PrintPageProps) {
-  const { run, isBusy, error } = useAction()
-  const [hasLoaded, setHasLoaded] = useState(false)
-  const [isPrintRequested, setPrintRequested] = useState(false)
-  const isReady = hasLoaded && areProductsLoaded.value && storeInfo.value !== null
-
-  useEffect(() => void run(load).then(setHasLoaded), [])
-
-  // Printing waits for the render that follows the reread.
-  useEffect(() => {
-    if (!isPrintRequested) return
-    setPrintRequested(false)
-    if (!isEmpty) printPage()
-  }, [isPrintRequested])
-
-  return (
-    <div class="narrow">
-      <a class="back" href={backHref}>
-        ‹ {t('Back')}
-      </a>
-      <PageHeader title={isReady ? title : t('Print')}>
-        <Button
-          variant="primary"
-          disabled={!isReady || isEmpty}
-          aria-busy={isBusy}
-          onClick={() => isBusy || run(load).then(setPrintRequested)}
-          label={t('Print')}
-        />
-      </PageHeader>
-      <div class="stack ship-notices">
-        <ErrorAlert error={error} />
-        {isReady && notices}
-      </div>
-      {!isReady && error === null && <EmptyState text={t('Loading orders…')} />}
-      {isReady && (isEmpty ? <EmptyState text={t('There’s nothing to print.')} /> : children)}
-    </div>
   )
 }

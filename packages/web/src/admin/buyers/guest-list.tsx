@@ -1,0 +1,71 @@
+import { useState } from 'preact/hooks'
+import { t } from '../../shared/i18n.ts'
+import { getCustomerName } from '../orders/order-helpers.ts'
+import { describeUnknownCustomer } from '../orders/order-labels.tsx'
+import { PrintPage } from '../shipping/print-page.tsx'
+import { describeItems, describeTotal } from './buyer-rows.tsx'
+import { type BuyerRow, countUnits, groupBuyers, type Variant } from './guests.ts'
+import { fetchProductOrders } from './product-orders.ts'
+
+interface GuestListProps {
+  title: string
+  variants: readonly Variant[]
+  backHref: string
+}
+
+/** The buyers who still have the chosen variants, on paper, to tick off at the door. */
+export function GuestList({ title, variants, backHref }: GuestListProps) {
+  const [guests, setGuests] = useState<readonly BuyerRow[]>([])
+  const totals = variants.map(variant => ({ ...variant, units: countUnits(guests, variant.name) }))
+
+  const load = async () => {
+    const rows = await fetchProductOrders(variants.map(({ name }) => name))
+    setGuests(groupBuyers(rows, variants).guests)
+  }
+
+  return (
+    <PrintPage title={t('Guest list')} isEmpty={guests.length === 0} load={load} backHref={backHref}>
+      <section class="slip guest-list">
+        <h2>{title}</h2>
+        <table>
+          <thead>
+            <tr>
+              <td />
+              <th>{t('Name')}</th>
+              <th>{t('Order')}</th>
+              <th>{t('Items')}</th>
+            </tr>
+          </thead>
+          <tbody>
+            {guests.map(guest => (
+              <GuestRow key={guest.order.number} {...guest} />
+            ))}
+          </tbody>
+        </table>
+        <p>
+          <b>{t('Total: {total}', { total: describeTotal(guests) })}</b>
+          <small>{describeItems(totals)}</small>
+        </p>
+      </section>
+    </PrintPage>
+  )
+}
+
+const GuestRow = ({ order, plan, items }: BuyerRow) => (
+  <tr>
+    <td>
+      <i class="tick" />
+    </td>
+    <td>
+      <bdi>{getCustomerName(order) ?? describeUnknownCustomer(order)}</bdi>
+      {plan.status === 'unpaid' && <b> · {t('Unpaid')}</b>}
+      {order.payment?.isTest && <b> · {t('Test')}</b>}
+    </td>
+    <td>#{order.number}</td>
+    <td>
+      {items.map(item => (
+        <div key={item.name}>{describeItems([item])}</div>
+      ))}
+    </td>
+  </tr>
+)

@@ -1,0 +1,48 @@
+import './fixtures/browser-globals.ts'
+import t from 'tap'
+import { countUnits, groupBuyers } from '../src/admin/buyers/guests.ts'
+
+const variants = [
+  { name: 'FRI', label: 'Friday' },
+  { name: 'SAT', label: 'Saturday' },
+]
+const line = (name: string, quantity = 1, returned = 0) => ({ name, price: 10, quantity, returned })
+const paid = { status: 'paid', amount: 10 }
+
+function group(...orders: object[]) {
+  const defaults = { key: 'store cart', state: 'placed', total: 10, lines: [line('FRI')], payment: paid }
+  const rows = orders.map((order, index) => ({ order: { number: index + 1, ...defaults, ...order } }))
+  return groupBuyers(rows as never, variants)
+}
+
+const listNumbers = rows => rows.map(({ order }) => order.number)
+
+t.test('buyers are sorted by name whatever its case and accents, with nameless ones last', async t => {
+  const names = [undefined, 'Zoe', 'émile', 'adam', undefined, 'Eve', 'Adam']
+  const { guests } = group(...names.map(name => ({ buyer: name && { name } })))
+  t.strictSame(listNumbers(guests), [4, 7, 3, 6, 2, 1, 5])
+})
+
+t.test('a buyer has the chosen variants that they have not returned', async t => {
+  const { guests } = group({ lines: [line('LP', 5), line('SAT', 3, 1), line('FRI')] }, { lines: [line('SAT', 4)] })
+
+  t.strictSame(guests[0].items, [
+    { name: 'FRI', label: 'Friday', units: 1 },
+    { name: 'SAT', label: 'Saturday', units: 2 },
+  ])
+  t.equal(countUnits(guests), 7)
+  t.equal(countUnits(guests, 'SAT'), 6)
+})
+
+t.test('carts in checkout and orders with nothing left are no guests, but unpaid orders are', async t => {
+  const { guests, inCheckout, former } = group(
+    { state: 'held', payment: { status: 'processing' } },
+    { state: 'held', key: 'page-1', payment: undefined },
+    { state: 'held', payment: { status: 'open' } },
+    { state: 'cancelled', paidAt: '2026-12-01T00:00:00Z' },
+    { lines: [line('FRI', 1, 1), line('LP')] },
+    { payment: { ...paid, pendingRefunds: 10 } },
+  )
+
+  t.strictSame([guests, inCheckout, former].map(listNumbers), [[1, 2], [3], [4, 5, 6]])
+})
