@@ -104,6 +104,29 @@ for (const [stage, cases] of Object.entries(casesByStage)) {
   })
 }
 
+t.test("a malformed sender is the account's problem, and a malformed recipient only the email's", async t => {
+  const server = await startMockSmtpServer()
+  const transport = createSmtpTransport(server.account)
+  t.teardown(() => {
+    transport.close()
+    server.stop()
+  })
+
+  const content = { subject: 'Confirmed', text: 'Thanks', html: '', images: [] }
+  const send = ({ from = 'band@example.org', address = 'ann@example.org', contactEmail = 'help@example.org' }) => {
+    const envelope = { id: 'a', to: { name: 'Ann', address }, content }
+    const options = toMailOptions(envelope, { ...server.account, from }, { name: 'Band', contactEmail })
+    return transport.sendMail(options).then(
+      () => 'sent',
+      error => classifySmtpError(error).reason,
+    )
+  }
+
+  t.equal(await send({ from: 'mailto:band@example.org' }), 'sender-rejected')
+  t.equal(await send({ address: 'mailto:ann@example.org' }), 'recipient-rejected')
+  t.equal(await send({ contactEmail: 'mailto:help@example.org' }), 'sent')
+})
+
 t.test('a broken connection makes the server unreachable', async t => {
   t.hasStrict(classifySmtpError({ code: 'ESOCKET', command: 'CONN' }), { reason: 'unreachable' })
 })

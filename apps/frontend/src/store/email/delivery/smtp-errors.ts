@@ -96,7 +96,7 @@ export function quoteSmtpError(error: unknown): string {
   return `${message}. Some hosting providers block ports 25, 465 or 587. ${fix}`
 }
 
-function findReason({ code, command, responseCode, response = '' }: SmtpError): EmailFailureReason {
+function findReason({ code, command, message, responseCode, response = '' }: SmtpError): EmailFailureReason {
   const reply = cleanReply(response)
   const isAboutRecipient = recipientPattern.test(reply)
   const isAboutAccount = (...patterns: RegExp[]) => !isAboutRecipient && patterns.some(pattern => pattern.test(reply))
@@ -105,7 +105,8 @@ function findReason({ code, command, responseCode, response = '' }: SmtpError): 
   if (code === 'EAUTH' || loginReplyCodes.includes(responseCode ?? 0)) return 'login-failed'
   if ((code !== 'EENVELOPE' && code !== 'EMESSAGE') || responseCode === serviceClosingCode) return 'unreachable'
 
-  // Without a reply, Nodemailer itself has refused the address or the size.
+  // Without a reply, Nodemailer itself has refused an address or the size. Only its message says which address.
+  if (responseCode === undefined && /^Invalid sender/.test(message)) return 'sender-rejected'
   if (responseCode === undefined) return code === 'EENVELOPE' ? 'recipient-rejected' : 'message-rejected'
   if (responseCode < 500) return command === 'MAIL FROM' ? 'unreachable' : 'deferred'
 
