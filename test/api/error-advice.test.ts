@@ -14,7 +14,7 @@ import { describeBackupProblem } from '../../packages/backup/src/worker/problems
 import { downloadImage } from '../../packages/client/src/outbound/image-download.ts'
 import { adminImportTarget } from '../../packages/web/src/admin/import/import-target.ts'
 import { findBucketErrors } from '../../packages/web/src/admin/settings/backups/backup-problems.ts'
-import { explainMailError } from '../../packages/web/src/admin/settings/email/mail-errors.ts'
+import { explainMailError, explainQueueProblem } from '../../packages/web/src/admin/settings/email/mail-errors.ts'
 import { mockApi } from '../../packages/web/test/fixtures/api.ts'
 import { assertShape } from '../support/assert-shape.ts'
 import { startMockSmtpServer } from '../support/mocks/smtp-server.ts'
@@ -66,6 +66,41 @@ t.test("an email account's problem is explained at the field that causes it", as
   assertShape(t, await explain('ssl.example.com'), ['host', /^Can’t reach ssl/], "the server's name doesn't matter")
 })
 
+t.test('a refused login shows the reply, and blames the password only if the reply does', async t => {
+  const server = await startMockSmtpServer()
+  t.teardown(() => server.stop())
+  const explain = (reply: string) => {
+    server.refusals = { AUTH: reply }
+    return verifyMailAccount({ ...server.account, user: 'band', password: 'secret' }).catch(error =>
+      explainMailError(error.details.cause, error.message, 'mail'),
+    )
+  }
+
+  for (const reply of [
+    '535 5.7.8 Username and Password not accepted',
+    '535 Authentication failed',
+    '534 5.7.9 Application-specific password required',
+  ]) {
+    const advice = `mail didn’t accept the user name or password. The mail server replied: ${reply}`
+    t.strictSame(await explain(reply), ['password', advice])
+  }
+
+  for (const reply of [
+    '525 5.7.1 Unauthorized IP address',
+    '454 4.7.0 Too many login attempts, please try again later',
+    '454 4.7.0 Cannot check the password right now',
+    '534 5.7.14 Please log in via your web browser',
+    '535 5.7.139 Authentication unsuccessful, basic authentication is disabled',
+  ]) {
+    t.strictSame(await explain(reply), ['from', `The mail server reported a problem: Invalid login: ${reply}`])
+  }
+
+  t.equal(
+    explainQueueProblem('login-failed', 'The mail server refused the login (SMTP 525).', 'mail'),
+    'mail refused the login. Send a test email to see why.',
+  )
+})
+
 t.test('a server that hangs up is a TLS problem only during the handshake', async t => {
   const findCause = async (server: Server, secure: boolean) =>
     createTransport({ host: '127.0.0.1', port: await listen(t, server), secure })
@@ -86,7 +121,10 @@ t.test('a rejected email gets advice, or else the reply is quoted', async t => {
   t.teardown(() => transport.close())
 
   for (const [refusals, advice] of [
-    [{ MAIL: '550 5.4.5 Daily limit exceeded' }, /^This account has reached/],
+    [
+      { MAIL: '550 5.4.5 Daily limit exceeded' },
+      /^This account has reached.* replied: 550 5.4.5 Daily limit exceeded$/,
+    ],
     [{ MAIL: '553 Not your address' }, /^mail doesn’t let this account/],
     [{ RCPT: '550 5.1.1 No such user' }, /^mail rejected your contact email/],
     [{ message: '554 Spam about a password' }, /reported a problem: .*554 Spam about a password$/],

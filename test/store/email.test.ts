@@ -174,9 +174,12 @@ t.test('emails wait while the password is wrong, survive kill -9, and skip an er
   t.hasStrict(alerts, [{ order: undefined, cause: 'login-failed' }])
   assertShape(t, (await store.request('POST', '/store/test-email')).error, {
     cause: 'login-failed',
-    message: /user name or password/,
+    message: /^The mail server refused the login \(SMTP 535\)\. Details: .*Username and Password not accepted$/,
   })
-  assertShape(t, (await store.requestOrThrow('GET', '/store')).mail, { cause: 'login-failed', trouble: /password/ })
+  assertShape(t, (await store.requestOrThrow('GET', '/store')).mail, {
+    cause: 'login-failed',
+    trouble: /refused the login/,
+  })
   t.ok(await waitFor('the queue to have an age', async () => (await readBacklogAge()) > 0))
 
   // The frontend dies after the mail server has taken an email, and before it has said so.

@@ -12,13 +12,13 @@ import { FakeRecords } from './fixtures/fake-records.ts'
 const order = createSampleOrder('confirmation', defaultSettings, 'EUR', 0)
 
 /** Every order is paid, and the clock stands still at `now`. */
-function createServer(records = new FakeRecords(), now = 1_800_000_000_000) {
+function createServer(records = new FakeRecords(), now = 1_800_000_000_000, host = 'smtp.gmail.com') {
   const wallClock = () => now
   const buyers = new BuyerDirectory({ records, clock: systemClock, wallClock })
   const outbox = new Outbox(new OutboxRecords(records))
   const orders = { findWithPayment: async (number: number) => ({ ...order, number }) }
   const messages = new CustomerMessages({
-    account: { mailAccount: { host: 'smtp.gmail.com', from: 'band@example.org' } },
+    account: { mailAccount: { host, from: 'band@example.org' } },
     composer: { composeForBuyer: async () => ({ subject: '', text: '', html: '', images: [] }) },
     buyers,
     outbox,
@@ -76,6 +76,9 @@ t.test("a preview saves nothing, and knows the provider's daily limit", async t 
 
   t.equal((await messages.preview('A', [1])).preview?.dailyLimit, 500)
   t.equal(records.bodies.size, 0)
+
+  const withICloud = createServer(records, undefined, 'smtp.mail.me.com')
+  t.equal((await withICloud.messages.preview('A', [1])).preview?.dailyLimit, 1000)
 })
 
 t.test('the outboxes that version 1.4 reads have no trace of a message or its repeat', async t => {

@@ -14,6 +14,7 @@ const accountCases: readonly Case[] = [
   ['550 5.4.5 Daily user sending limit exceeded', 'limit-reached'],
   ['550 Daily sending quota exceeded', 'limit-reached'],
   ['454 Throttling failure: Maximum sending rate exceeded.', 'limit-reached'],
+  ['450-Requested mail action not taken: mailbox unavailable\r\n450 Mail send limit exceeded.', 'limit-reached'],
   ['554 Message rejected: Sending paused for this account.', 'sender-rejected'],
   ['554 Message rejected: Email address is not verified.', 'sender-rejected'],
   ['550 5.1.8 Access denied, bad outbound sender', 'sender-rejected'],
@@ -40,6 +41,7 @@ const dataCases: readonly Case[] = [
   ['552 5.3.4 Error: message file too big', 'message-rejected'],
   ['552 Message size exceeds fixed maximum message size', 'message-rejected'],
   ['552 5.2.3 Exceeds the administrative limit', 'message-rejected'],
+  ['552 Cannot send: message size limit exceeded', 'message-rejected'],
   ['552 Message exceeds the maximum size', 'message-rejected'],
   ['554 Message length is more than 10485760 bytes', 'message-rejected'],
   ['554 5.7.1 Rejected by SpamAssassin', 'message-rejected'],
@@ -50,6 +52,8 @@ const casesByStage: Record<SmtpStage, readonly Case[]> = {
   AUTH: [
     ['535 5.7.8 Username and Password not accepted', 'login-failed'],
     ['535 5.7.139 Authentication unsuccessful, basic authentication is disabled', 'login-failed'],
+    ['525 5.7.1 Unauthorized IP address', 'login-failed'],
+    ['454 4.7.0 Too many login attempts, please try again later', 'login-failed'],
   ],
   MAIL: [
     ...accountCases,

@@ -33,7 +33,10 @@ export const emailFailureReasons = [
 
 export type EmailFailureReason = (typeof emailFailureReasons)[number]
 
-/** Why the test of an email account failed. The outbox stores the last three as `unreachable`. */
+/**
+ * Why the test of an email account failed. The outbox stores the last three as `unreachable`. It stores every refused
+ * login as `login-failed`, but a test reports that only if the reply blames the user name or password.
+ */
 export type MailErrorCause = EmailFailureReason | 'unknown-host' | 'connect-timeout' | 'tls-failed'
 
 /**
@@ -71,7 +74,8 @@ export const mailPresets: readonly MailPreset[] = [
     host: 'smtp.mail.me.com',
     port: 587,
     domains: ['icloud.com', 'me.com', 'mac.com'],
-    caveats: ['app-password'],
+    caveats: ['app-password', 'daily-limit'],
+    dailyLimit: 1000,
   },
   { name: 'Fastmail', host: 'smtp.fastmail.com', port: 587, domains: ['fastmail.com'], caveats: ['app-password'] },
   { name: 'GMX', host: 'mail.gmx.net', port: 587, domains: ['gmx.de', 'gmx.net'], caveats: ['enable-smtp'] },

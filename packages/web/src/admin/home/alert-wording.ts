@@ -28,7 +28,7 @@ const dayAndMonth = new Intl.DateTimeFormat(dateLocale, { day: 'numeric', month:
 
 /** Why an email account doesn't work, or one order's email failed. */
 const emailFailures: Readonly<Record<string, string>> = {
-  'login-failed': t('Your mail server rejects the user name or password.'),
+  'login-failed': t('Your mail server refuses the login.'),
   'sender-rejected': t('Your mail server rejects the sender address or has blocked your account.'),
   'limit-reached': t('You’ve reached your email provider’s sending limit.'),
   unreachable: t('Your mail server isn’t responding.'),

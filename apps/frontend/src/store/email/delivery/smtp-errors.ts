@@ -24,11 +24,13 @@ const recipientPattern = /\b[45]\.(1\.[1-36]|2\.[123])\b/
 const unknownUserPattern = /\b5\.1\.1\b|no such user|user unknown|unknown user/i
 const policyPattern = /\b5\.7\.\d+\b/
 const limitPatterns = [
-  /\b5\.4\.5\b|ratelimit|too many (messages|e?mails)|sender throttled|sending rate exceeded/i,
+  /\b5\.4\.5\b|ratelimit|too many (messages|e?mails)|sender throttled|sending rate exceeded|\bsend (limit|quota)/i,
   /\b(daily|hourly|sending|rate|submission)\b.{0,30}(limit|quota)/i,
 ]
 const loginPattern =
   /auth\w* (is )?required|not authenticated|relay(ing)? (access )?(denied|not permitted)|unable to relay/i
+const passwordPattern = /^535\b|password|credentials/i
+const blockedLoginPattern = /disabled|not enabled|locked|suspended|too many|\bIP\b/i
 const senderPatterns = [
   /\b5\.1\.[78]\b|sender (address )?(is )?(rejected|not|denied|verify)|SendAsDenied|not verified|from address/i,
   /(sending|outgoing mail( from)?) +(is |has been )?(paused|suspended|disabled)|OutboundSpam|client host/i,
@@ -46,7 +48,7 @@ const descriptions: Record<EmailFailureReason, string> = {
   'no-address': 'The order has no email address',
   expired: "The email couldn't be sent for a week",
   deferred: 'The mail server is refusing emails for now',
-  'login-failed': "The mail server didn't accept the user name or password",
+  'login-failed': 'The mail server refused the login',
   'sender-rejected': "The mail server doesn't let this account send from its address",
   'limit-reached': 'The email account has reached its sending limit',
   unreachable: "The mail server can't be reached",
@@ -56,9 +58,9 @@ export function classifySmtpError(error: unknown): EmailFailure {
   return { reason: findReason(error as SmtpError), code: (error as SmtpError).responseCode }
 }
 
-/** Like `classifySmtpError`, but also tells apart the ways in which a connection fails. */
+/** Like `classifySmtpError`, but also tells apart the ways in which a connection or a login fails. */
 export function findMailErrorCause(error: unknown): MailErrorCause {
-  const { code, originalCode = '', syscall, timeoutType, responseCode = 0 } = error as SmtpError
+  const { code, originalCode = '', syscall, timeoutType, responseCode = 0, response = '' } = error as SmtpError
 
   if (['ENOTFOUND', 'EAI_AGAIN', 'ENODATA'].includes(originalCode)) return 'unknown-host'
   if (timeoutType === 'CONNECT_TIMEOUT') return 'connect-timeout'
@@ -70,7 +72,13 @@ export function findMailErrorCause(error: unknown): MailErrorCause {
 
   // A server that refuses the shop before it signs in has been reached, and only its reply says what to correct.
   const reason = findReason(error as SmtpError)
-  return reason === 'unreachable' && responseCode >= 500 ? 'message-rejected' : reason
+  if (reason === 'unreachable' && responseCode >= 500) return 'message-rejected'
+  if (reason !== 'login-failed' || responseCode === 0) return reason
+
+  // Providers also refuse the right password, such as from an unknown IP address or after too many attempts.
+  if (responseCode < 500) return 'deferred'
+  const reply = cleanReply(response)
+  return passwordPattern.test(reply) && !blockedLoginPattern.test(reply) ? reason : 'message-rejected'
 }
 
 /** Whether the failure would hit every email, so that the queue has to wait. */

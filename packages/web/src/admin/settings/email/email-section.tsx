@@ -14,7 +14,7 @@ import { Badge, Card, ListRow, Notice } from '../../ui/layout.tsx'
 import { showToast } from '../../ui/toast-state.ts'
 import { loadStoreSettings, type OwnerSettings, postOnce, type SectionProps } from '../form/store-settings.ts'
 import { AccountCard } from './account-card.tsx'
-import { explainMailError } from './mail-errors.ts'
+import { explainMailError, explainQueueProblem } from './mail-errors.ts'
 
 /** How long the admin waits for a test email. A mail server may take its time to accept one. */
 const sendTimeoutMs = 90_000
@@ -54,7 +54,7 @@ function SendingCard({ mail, onEdit }: { mail: NonNullable<OwnerSettings['mail']
   const [result, setResult] = useState<TestResult | null>(null)
   const hasFailedEmails = alerts.value.some(({ kind }) => kind === 'email-failed')
   const problem =
-    result?.isSent === false ? result.message : mail.trouble && explainMailError(mail.cause, mail.trouble, mail.host)[1]
+    result?.isSent === false ? result.message : mail.trouble && explainQueueProblem(mail.cause, mail.trouble, mail.host)
 
   const sendTest = async () => {
     setResult(null)

@@ -5,7 +5,10 @@ import { findAdvice } from '../../ui/error-messages.ts'
 /** A mail server's problem in plain words, and the field that most likely causes it. */
 type MailProblem = [field: 'from' | 'host' | 'port' | 'password', message: string]
 
-/** Words a problem for the owner. If there's no advice for its cause, this quotes the server's English `report`. */
+/**
+ * Words a problem for the owner, and adds the mail server's reply if the shop's English `report` has one. If there's no
+ * advice for the cause, this quotes the report.
+ */
 export function explainMailError(cause: string | undefined, report: string, host: string): MailProblem {
   const problems: Record<Exclude<MailErrorCause, 'no-address' | 'expired'>, MailProblem | null> = {
     'limit-reached': ['from', t('This account has reached its sending limit. Queued emails will be sent later.')],
@@ -28,5 +31,16 @@ export function explainMailError(cause: string | undefined, report: string, host
   }
 
   const reason = report.replace(/^(mail must .*? accepts|.*? Details): /, '')
-  return findAdvice(problems, cause) ?? ['from', t('The mail server reported a problem: {reason}', { reason })]
+  const advice = findAdvice(problems, cause)
+  if (!advice) return ['from', t('The mail server reported a problem: {reason}', { reason })]
+
+  const [field, message] = advice
+  const reply = /: ([45]\d\d\b.*)/s.exec(reason)?.[1]
+  return reply === undefined ? advice : [field, `${message} ${t('The mail server replied: {reply}', { reply })}`]
+}
+
+/** Words the problem that holds up the queue. The shop keeps no reply, so it doesn't know why a login was refused. */
+export function explainQueueProblem(cause: string | undefined, report: string, host: string): string {
+  if (cause === 'login-failed') return t('{host} refused the login. Send a test email to see why.', { host })
+  return explainMailError(cause, report, host)[1]
 }
