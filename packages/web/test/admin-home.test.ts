@@ -43,6 +43,14 @@ t.test('the URL for other devices is the public one, or else the network address
   )
   t.equal(getUrl({ address: 'http://lan.example' }), 'http://lan.example/')
   t.equal(getUrl({ address: 'http://localhost:8090' }), null)
+  t.equal(getUrl({ address: undefined }), null)
+
+  for (const host of ['localhost-shop.example', 'localhost.example', '127.shop.example']) {
+    t.equal(getUrl({ publicUrl: `https://${host}` }), `https://${host}/`)
+  }
+  for (const host of ['shop.localhost', '127.0.0.2:8080', '[::1]:8080']) {
+    t.equal(getUrl({ publicUrl: `http://${host}` }), null, host)
+  }
 })
 
 t.test("the sidebar warns of any problem, and reports an outage only if the shop can't sell", async t => {

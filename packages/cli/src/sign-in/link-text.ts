@@ -1,3 +1,4 @@
+import { isLoopbackUrl } from '@bazaar/contract'
 import { locateGuide } from '../terminal/project-root.ts'
 
 /** How long a link works: long enough for a new domain to get its certificate, but not to be found in a scrollback. */
@@ -60,8 +61,4 @@ export function introduceSignInLink({ notes }: SignInLink): string {
 
 export function isPlainHttpOverNetwork(url: string): boolean {
   return url.startsWith('http:') && !isLoopbackUrl(url)
-}
-
-function isLoopbackUrl(url: string): boolean {
-  return /^(?:(?:.+\.)?localhost|127(?:\.\d+){3}|\[::1\])$/.test(new URL(url).hostname)
 }
