@@ -3,6 +3,17 @@ import { Count, member, optional } from '../util/schema.ts'
 import { Name, OrderState, Price } from './api.ts'
 import { type ErrorBody, httpStatusByReason } from './errors.ts'
 
+const causeDescription = [
+  'Tells errors with the same reason apart. New values may be added.',
+  'Checkout: `before-launch`, `quantity-limit`, `country`, `delivery`, `pickup-only`, `minimum-total`, `maximum-total`, `public-url`, `unpaid-carts`, `unpaid-items`, or `abandoned-item`.',
+  'Withdrawals: `withdrawal-limit` (the order has too many partial ones).',
+  "Store settings: `key-rejected` (the Stripe API key doesn't work), or `currency-locked` (the currency can no longer change).",
+  'Listings: `variants-missing` (a new listing has no SKU), or `tax-code` (Stripe rejects the tax code).',
+  "Image downloads: `private-address` (the URL isn't on the public internet), `unknown-host`, `unreachable`, `access-denied`, `image-missing`, or `too-large`.",
+  "Email accounts: `unknown-host`, `connect-timeout`, `tls-failed`, `unreachable`, `login-failed` (the user name or password is wrong), `sender-rejected`, `recipient-rejected`, or `limit-reached`. Any other refusal is `deferred` if it may pass, or else `message-rejected`, and `message` quotes the mail server's reply.",
+  "Backup buckets: `bucket-mismatch` (the endpoint names another bucket), or a value of a failed backup's `cause`.",
+].join('\n\n')
+
 const publicReasons = Object.keys(httpStatusByReason).filter(reason => reason !== 'NOT_LEADER')
 
 const ErrorObject = Type.Object({
@@ -25,7 +36,7 @@ const ErrorObject = Type.Object({
   left: optional(Count, 'With `CUSTOMER_LIMIT`: how many more units the customer may buy.'),
   ended: optional(Type.String(), 'With `UNAUTHORIZED`: when the owner ended the session.'),
   held: optional(Count, 'With `OUT_OF_STOCK` when reducing the stock: how many units are reserved.'),
-  cause: optional(Type.String(), 'Tells errors with the same reason apart. New values may be added.'),
+  cause: optional(Type.String(), causeDescription),
   field: optional(Type.String(), 'When a backup bucket is rejected: the member to correct, unless `cause` implies it.'),
   permissions: optional(Type.Array(Type.String()), 'When a Stripe API key is rejected: the permissions that it lacks.'),
 })
