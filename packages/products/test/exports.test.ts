@@ -239,7 +239,7 @@ t.test('only text that a spreadsheet would evaluate or convert gets an apostroph
   }
 
   const old = await read("name,price,quantity\n'Marbles,1,2\n")
-  t.equal(old.products[0]?.name, 'Marbles', 'as released programs wrote it')
+  t.equal(old.products[0]?.name, 'Marbles', 'as earlier releases wrote it')
 })
 
 t.test('an import lists each kind of change for the owner', async t => {

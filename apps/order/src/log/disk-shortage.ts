@@ -1,10 +1,12 @@
-/** How much of its job a replica's disk keeps it from doing. Replicas send these numbers to each other. */
+/** What a replica's disk or frontend keeps it from doing. Replicas of different releases exchange these numbers. */
 export const DiskShortage = {
   none: 0,
   /** It can't store large bodies, such as images. */
   largeBodies: 1,
-  /** It can't store any body, or its frontend is silent. As the leader, it could send no emails. */
+  /** It can't store any body. As the leader, it could send no emails. */
   allBodies: 2,
+  /** Its frontend can't run the background jobs. That is as bad as `allBodies`, so it has the same number. */
+  backgroundJobs: 2,
   /** It can't store entries or votes. */
   everything: 3,
 } as const

@@ -29,7 +29,8 @@ export function findWorstImpairment(duties: readonly LeaderDuty[]): Impairment {
 /** The worst that a follower might fail at if it replaced a leader with this impairment. */
 export function findPossibleImpairment(duties: readonly LeaderDuty[], leaderImpairment: Impairment): Impairment {
   const isInDoubt = (duty: LeaderDuty): boolean => {
-    // A new server may need a working leader to read the secrets, so it proves that only to a leader that lacks them.
+    // A new server may be unable to read the secrets until there is a working leader. So a follower has to prove that
+    // it can unlock them only if the leader can't. Otherwise, it's enough that the follower has no known failure.
     const needsProof = duty.impairment !== Impairment.noSecrets || leaderImpairment === Impairment.noSecrets
     return needsProof ? !duty.isWorking() : duty.failure !== null
   }

@@ -38,7 +38,8 @@ export async function startDetached(dataDirectory: string): Promise<void> {
   rotateDetachedLog(dataDirectory)
   const logPath = join(dataDirectory, detachedLogFile)
 
-  // Another `up` that is refused removes a new directory with only this log in it, so a file marks it as in use.
+  // Two `up` commands may start in the same new data directory. The one that is refused removes the directory if it
+  // has nothing but this log, so a marker file shows that the other one still needs it.
   const markerPath = `${logPath}.starting-${process.pid}`
   if (listReplicaDirectories(dataDirectory).length === 0) writeFileSync(markerPath, '')
 

@@ -100,7 +100,8 @@ export function sumIssuedRefunds({ refunded = 0, payment }: Pick<RefundableOrder
 }
 
 /**
- * The refunds that have succeeded at Stripe. Until Stripe is read, that is all that isn't known to be paid otherwise.
+ * The refunds that have succeeded at Stripe. If the shop hasn't read that total from Stripe yet, every recorded refund
+ * counts, except those that are known to have been paid another way.
  */
 export function sumStripeRefunds({ refunded = 0, payment }: Pick<RefundableOrder, 'refunded' | 'payment'>): number {
   return payment?.refunded ?? Math.max(0, sumAmounts([refunded, -(payment?.refundedOutside ?? 0)]))

@@ -1,6 +1,6 @@
 import { calculateOrderTotal, getOrderPayment, type LoggedOrder, type OrderData, wasPaid } from '@bazaar/contract'
 
-// Released programs read an order's payment from its `data`, so the payment is mirrored there.
+// Users' integrations may read an order's payment from its `data`, so the payment is mirrored there.
 
 type MirroredOrder = Pick<LoggedOrder, 'key' | 'state' | 'paid' | 'lines' | 'extras' | 'data' | 'payment'>
 

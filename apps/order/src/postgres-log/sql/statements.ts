@@ -22,7 +22,10 @@ const impairmentsByLock: readonly Impairment[] = [
   Impairment.noSecrets,
 ]
 
-/** A leader asks to be replaced with the lock for this minus its term. A release ignores those that it doesn't know. */
+/**
+ * An impaired leader asks to be replaced by holding an extra lock, whose number is this offset minus the leader's term.
+ * An older release ignores the locks of impairments that it doesn't know.
+ */
 export const getImpairmentLockOffset = (impairment: Impairment): number =>
   -impairmentsByLock.indexOf(impairment) * 2 ** 28
 

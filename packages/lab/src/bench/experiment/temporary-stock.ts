@@ -81,7 +81,8 @@ export class TemporaryStock {
   }
 
   /**
-   * Unanswered orders come first. Repeated with its key, each exists exactly once, and only then is a surplus known.
+   * An order that got no response may or may not have changed the stock, so the surplus isn't known yet. Those orders
+   * come first, because a retry with the same idempotency key makes sure that each has been applied exactly once.
    */
   *#listRestoringOrders(): Generator<[key: string, request: OrderRequest]> {
     yield* [...this.#ledger.unanswered]

@@ -171,7 +171,10 @@ function writeShard(transaction: Transaction, id: string, before: Shard, after: 
 
 /**
  * An older release would get stuck on a message or a cancellation email, and record a repeat as sent without sending
- * it. Version 1.4 reads the extra part but not the messages, so they come out first, and its indexes don't count them.
+ * it. So these emails are stored apart from the main part, each with its position in the order's list.
+ *
+ * Version 1.4 reads the extra part, but not the messages. The messages are therefore taken out first, so that the
+ * positions in the extra part fit the list that version 1.4 sees.
  */
 function splitShard(shard: Shard): { main: Shard; extra: ShardPart; messages: ShardPart } {
   const [messages, others] = extractPart(shard, ({ kind }) => kind === 'message')
