@@ -270,7 +270,9 @@ t.test('--products adds its stock only once, and up reports what an edited file 
     return { up, url, productLines: up.lines.filter(line => line.startsWith('  products: ')) }
   }
 
-  const first = await startWithProducts('Artikel;Preis;Bestand\r\nLego;9,50 €;1\r\nKite;2,00 €;3\r\nHat;1,00 €;3\r\n')
+  const first = await startWithProducts(
+    'Artikel;Preis;Bestand\r\nLego;9,50 €;1\r\nKite;2,00 €;3\r\nHat;1,00 €;3\r\nPin;1,00 €;2\r\n',
+  )
   t.strictSame(first.productLines, [])
   t.hasStrict(await fetchJSON(`${first.url}/orders`, { name: 'Lego', quantity: 1 }), { data: { price: 9.5 } })
 
@@ -279,11 +281,15 @@ t.test('--products adds its stock only once, and up reports what an edited file 
   first.up.interrupt()
   await first.up.exit
 
-  const second = await startWithProducts('name,price,quantity\nLego,12,50\nKite,2,3\nBarbie,8,7\n')
+  const second = await startWithProducts(
+    'name,price,quantity,active\nLego,12,50,1\nKite,2,3,1\nBarbie,8,7,1\nPin,1,2,0\n',
+  )
   t.strictSame(second.productLines, [
+    `  products: skipped because they aren't for sale: "Pin"`,
     '  products: new: "Barbie"',
     '  products: new prices: "Lego" 9.5 → 12',
     '  products: manually changed prices kept: "Kite" 3, not 2',
+    '  products: skipped, but still for sale: "Pin"',
     '  products: not in the file, but still for sale: "Hat"',
   ])
   t.strictSame(await fetchJSON(`${second.url}/products`), {
@@ -291,6 +297,7 @@ t.test('--products adds its stock only once, and up reports what an edited file 
       { name: 'Lego', price: 12, quantity: 0 },
       { name: 'Kite', price: 3, quantity: 3 },
       { name: 'Hat', price: 1, quantity: 3 },
+      { name: 'Pin', price: 1, quantity: 2 },
       { name: 'Barbie', price: 8, quantity: 7 },
     ],
   })

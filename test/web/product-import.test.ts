@@ -128,3 +128,9 @@ t.test("a likely stock column is named in the admin's terms", async t => {
   await waitForHeading('Import complete')
   t.equal(await shop.getStock('Plate'), 4)
 })
+
+t.test("the review names a price list's SKUs that the shop lacks", async t => {
+  await chooseFile('SKU,Price\nPlate,10\nSPOON,3\n')
+  await page.getByRole('button', { name: 'Import 1 product' }).waitFor()
+  t.match(await page.getByRole('main').textContent(), /skipped because the file has only prices: "SPOON"/)
+})

@@ -7,6 +7,7 @@ export { createLocalTimeFormatter, exportPaymentsCsv } from './export/payments-c
 export { exportSalesCsv, listSalesAdjustments } from './export/sales-csv.ts'
 export { type ImportOptions, type ImportPlan, planImport } from './import/import-plan.ts'
 export { type ProductFile, type ReadProductsOptions, readProducts } from './import/product-file.ts'
+export { createSkippedMatcher } from './import/skipped-products.ts'
 export { type DecimalSeparator, getUsualDecimalSeparator, type ParsedAmount, parseAmount } from './model/amount.ts'
 export type {
   ImportedListing,
@@ -15,6 +16,7 @@ export type {
   PlannedListing,
   ShopListing,
   ShopProduct,
+  SkippedProduct,
 } from './model/types.ts'
 export { formatErrorList, formatTruncatedList, type ImportedProduct, quoteValue } from './model/validation.ts'
 export { formatLabelsCsv, selectLabelOrders, splitLabelFiles } from './shipping/labels.ts'

@@ -309,3 +309,47 @@ external,Book,1,20`)
   const twoColumns = await read('Name,Price,Gift card,Gift Card\nVoucher,25,yes,yes\nMug,9,no,no')
   t.strictSame(twoColumns.notes, [`${label}: "Voucher"`])
 })
+
+t.test("products whose linked options have Shopify's handles are named", async t => {
+  const { notes } =
+    await read(`Handle,Title,Option1 Name,Option1 Value,Option1 Linked To,Option2 Name,Option2 Value,Option2 Linked To,Variant Price
+jacket,Jacket,Fit,slim,,Color,moss-green,product.metafields.shopify.color-pattern,60
+jacket,,,slim,,,night-blue,,60
+boot,Boot,Size,42,product.metafields.shopify.shoe-size,,,,80
+sock,Sock,Size,42,product.metafields.shopify.shoe-size,,,,8
+sock,,,42-5,,,,,8
+cap,Cap,Color,Red,product.metafields.shopify.color-pattern,Fit,slim,,9`)
+
+  t.equal(
+    notes.at(-1),
+    `options with Shopify's internal values, which you may want to rename: "Jacket" ("moss-green"), "Sock" ("42-5")`,
+  )
+})
+
+t.test('rows with SKUs that share a title get their sizes in it, and rows without keep their names', async t => {
+  const { products } = await read(`Name,Size,SKU,Price
+Cider,,1,5
+Cider,1 L,2,5
+Pear  juice,200 ml,3,5
+Pear juice,2 L,4,5
+Milk,1 L,5,5
+Tea,,6,5
+Tea,1 kg,,5
+Oil 1 L,,7,5
+Oil 1 L,1 L,8,5`)
+
+  t.strictSame(
+    products.map(({ name, title }) => [name, title]),
+    [
+      ['1', 'Cider'],
+      ['2', 'Cider - 1 L'],
+      ['3', 'Pear juice - 200 ml'],
+      ['4', 'Pear juice - 2 L'],
+      ['5', 'Milk'],
+      ['6', 'Tea'],
+      ['Tea', undefined],
+      ['7', 'Oil 1 L'],
+      ['8', 'Oil 1 L'],
+    ],
+  )
+})

@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import { type ClusterSettings, listReplicaDirectories, type SupervisorNotice, startCluster } from '@bazaar/cluster'
 import { bazaarVersion, getCurrencyDecimals, shopSettings } from '@bazaar/contract'
 import { isClassroomShop, readKeyPairOrSaved } from '@bazaar/data-directory'
-import type { ProductFile, ReadProductsOptions } from '@bazaar/products'
+import type { ProductFile, ReadProductsOptions, SkippedProduct } from '@bazaar/products'
 import { columnOption, loadColumnMappings, parseColumnOptions, saveColumnMappings } from '../products/product-file.ts'
 import { checkBackupOption } from '../startup/backup-option.ts'
 import { isLoopback, printBannerWhenReady, printStartupBanner } from '../startup/banner.ts'
@@ -30,7 +30,7 @@ import { terminationSignals } from '../terminal/signals.ts'
 const maxBufferedOutput = 65_536
 const defaultClassroomDirectory = './class-data'
 
-type ShopOptions = Omit<ClusterSettings, 'buildDirectory'> & { data: string }
+type ShopOptions = Omit<ClusterSettings, 'buildDirectory'> & { data: string; skippedProducts: SkippedProduct[] }
 
 const upArguments = {
   data: {
@@ -84,7 +84,8 @@ export const upCommand = defineCommand({
 
     await withDataDirectory(options.data, async () => {
       await saveColumnMappings(enterDataDirectory(options.data), columnOverrides)
-      await runShop({ ...options, isDemo, products: productFile?.products ?? null }, productFile?.notes ?? [])
+      const { products = null, skippedProducts = [], notes = [] } = productFile ?? {}
+      await runShop({ ...options, isDemo, products, skippedProducts }, notes)
     })
   },
 })
@@ -131,14 +132,14 @@ function assertClassroomDirectory(dataDirectory: string): void {
 async function loadSeedProducts(
   source: string,
   options: ReadProductsOptions,
-): Promise<Pick<ProductFile, 'products' | 'notes'> | null> {
+): Promise<Pick<ProductFile, 'products' | 'skippedProducts' | 'notes'> | null> {
   if (source === '') return null
-  if (source === 'none') return { products: [], notes: [] }
+  if (source === 'none') return { products: [], skippedProducts: [], notes: [] }
 
   // A new shop is seeded with SKUs only. Listings need a running shop, and downloads need the seller's consent.
-  const { products, hasListings, notes } = await readSeedFile(source, options)
+  const { hasListings, notes, ...file } = await readSeedFile(source, options)
   const skippedNote = `skipped options, descriptions, categories, and images; add them with: bazaar products import ${source}`
-  return { products, notes: hasListings ? [...notes, skippedNote] : notes }
+  return { ...file, notes: hasListings ? [...notes, skippedNote] : notes }
 }
 
 /** Starts the shop and supervises it until a termination signal arrives. */

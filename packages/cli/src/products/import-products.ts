@@ -104,6 +104,7 @@ async function previewImport(shop: ShopConnection, path: string, flags: ImportFl
     removeOthers: flags.replace,
     replaceImages: flags['replace-images'],
     isPriceList: file.isPriceList,
+    skippedProducts: file.skippedProducts,
     archivedProducts: await fetchArchivedProducts(shop),
     fileListings: reuseImportedImages(file.listings, shopListings, shop.status.url),
     shopListings,

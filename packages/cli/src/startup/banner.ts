@@ -1,6 +1,7 @@
 import { FrontendClient, getNetworkUrls } from '@bazaar/client'
 import { type Cluster, type ClusterSettings, formatShopCommand } from '@bazaar/cluster'
 import { maxGracePeriodSeconds, pollUntil } from '@bazaar/contract'
+import type { SkippedProduct } from '@bazaar/products'
 import { describePause, fetchShopSummary, formatCurl, formatTokenExpression } from '../shop/shop-summary.ts'
 import { createLocalSignInLink, isStdoutJournal } from '../sign-in/create-link.ts'
 import { findUnitByPid } from '../systemd/systemctl.ts'
@@ -18,13 +19,13 @@ const waitingForNodesHint =
 type BannerOptions = Pick<
   ClusterSettings,
   'host' | 'isClassroom' | 'adminToken' | 'tlsCert' | 'products' | 'machine' | 'publicUrl'
->
+> & { skippedProducts: readonly SkippedProduct[] }
 
 /** Prints how to use the shop and how to stop it. Scripts wait for the `ready` or `standby` line. */
 export async function printStartupBanner(cluster: Cluster, options: BannerOptions): Promise<void> {
   const { url, data: dataDirectory, standbyReason } = cluster
   if (options.products?.length && standbyReason === null) {
-    for (const line of await describeSeedChanges(cluster)) console.log(`  products: ${line}`)
+    for (const line of await describeSeedChanges(cluster, options.skippedProducts)) console.log(`  products: ${line}`)
   }
 
   if (options.isClassroom) await printClassroomBanner(cluster, options)

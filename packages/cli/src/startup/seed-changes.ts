@@ -2,10 +2,10 @@ import { CatalogClient } from '@bazaar/client'
 import { type Cluster, getServiceName } from '@bazaar/cluster'
 import { hasRemoteLeader, maxProducts, type SeedChanges } from '@bazaar/contract'
 import { socketPath } from '@bazaar/data-directory'
-import { formatTruncatedList, quoteValue } from '@bazaar/products'
+import { createSkippedMatcher, formatTruncatedList, quoteValue, type SkippedProduct } from '@bazaar/products'
 
 /** Describes what the `--products` file changed at startup, with one line per kind of change. */
-export async function describeSeedChanges(cluster: Cluster): Promise<string[]> {
+export async function describeSeedChanges(cluster: Cluster, skipped: readonly SkippedProduct[]): Promise<string[]> {
   const changes = await fetchSeedChanges(cluster)
   if (changes === undefined) {
     const { processes } = await cluster.status()
@@ -13,6 +13,7 @@ export async function describeSeedChanges(cluster: Cluster): Promise<string[]> {
   }
 
   const { added, repriced, overruled, unlisted, refused: rejected = [] } = changes
+  const wasSkipped = createSkippedMatcher(skipped)
   const sections: [label: string, items: string[]][] = [
     [`skipped (a shop can have at most ${maxProducts} products)`, rejected.map(quoteValue)],
     ['new', added.map(quoteValue)],
@@ -21,7 +22,8 @@ export async function describeSeedChanges(cluster: Cluster): Promise<string[]> {
       'manually changed prices kept',
       overruled.map(({ name, price, listed }) => `${quoteValue(name)} ${price}, not ${listed}`),
     ],
-    ['not in the file, but still for sale', unlisted.map(quoteValue)],
+    ['skipped, but still for sale', unlisted.filter(name => wasSkipped({ name })).map(quoteValue)],
+    ['not in the file, but still for sale', unlisted.filter(name => !wasSkipped({ name })).map(quoteValue)],
   ]
 
   return sections

@@ -4,7 +4,7 @@ import { ClusterError } from '@bazaar/cluster'
 import type { ProductFile, ReadProductsOptions } from '@bazaar/products'
 import { parseProductFile, readProductBytes } from '../products/product-file.ts'
 
-interface SeedFile extends Pick<ProductFile, 'products' | 'notes'> {
+interface SeedFile extends Pick<ProductFile, 'products' | 'skippedProducts' | 'notes'> {
   hasListings: boolean
 }
 
@@ -45,8 +45,9 @@ export async function readSeedFile(path: string, options: ReadProductsOptions): 
 export function serveSeedFile(): void {
   process.on('message', async ({ bytes, path, options }: ReadRequest) => {
     const result: ReadResult = await parseProductFile(bytes, path, options).then(
-      ({ products, notes, warnings, stockHint, listings }) => ({
+      ({ products, skippedProducts, notes, warnings, stockHint, listings }) => ({
         products,
+        skippedProducts,
         notes: [...notes, ...warnings.concat(stockHint ?? []).map(warning => `warning: ${warning}`)],
         hasListings: listings.length > 0,
       }),

@@ -1,9 +1,17 @@
 import { normalizeProductName } from '@bazaar/contract/api/product-name'
 import { indexListingsBySku } from '../listings/match-listings.ts'
 import { isSameText, planListings } from '../listings/plan-listings.ts'
-import type { ImportedListing, ListingPlan, ShopListing, ShopProduct } from '../model/types.ts'
-import { formatImportNotes, type ImportedProduct, type ImportNote, quoteValue } from '../model/validation.ts'
+import { phrase } from '../model/phrase.ts'
+import type { ImportedListing, ListingPlan, ShopListing, ShopProduct, SkippedProduct } from '../model/types.ts'
+import {
+  formatCompleteNotes,
+  formatImportNotes,
+  type ImportedProduct,
+  type ImportNote,
+  quoteValue,
+} from '../model/validation.ts'
 import { findShopNames } from './product-names.ts'
+import { createSkippedMatcher } from './skipped-products.ts'
 
 export interface ImportPlan extends ListingPlan {
   /** The new products and the changed values of existing ones. `PUT /products` takes this list. */
@@ -14,6 +22,8 @@ export interface ImportPlan extends ListingPlan {
   gone: string[]
   /** How many new SKUs have no quantity in the file. They're sold out, unless there is a `startingQuantity`. */
   uncountedSkus: number
+  /** Names the products of a price list that the shop doesn't have. These notes are also in `lines`. */
+  skipNotes: string[]
   /** A summary of the plan for the owner, with a line for each kind of change. */
   lines: string[]
 }
@@ -31,6 +41,8 @@ export interface ImportOptions {
   archivedProducts?: readonly ShopProduct[]
   /** The listings that `readProducts` found in the file. */
   fileListings?: readonly ImportedListing[]
+  /** The products whose rows `readProducts` left out. */
+  skippedProducts?: readonly SkippedProduct[]
   /** All of the shop's listings, including drafts. */
   shopListings?: readonly ShopListing[]
   /** Whether the file's images replace those that a listing already has. */
@@ -54,6 +66,7 @@ export function planImport(
     uncountedSkus: 0,
   }
   const notes: ImportNote[] = []
+  const unknownProducts: ImportNote[] = []
 
   const names = findShopNames(products, options.fileListings ?? [], shopProducts, shopListings)
   const fileProducts = products.map(product => {
@@ -70,12 +83,17 @@ export function planImport(
 
   for (const imported of fileProducts) {
     const existing = matches.get(imported)
+    if (existing === undefined && isPriceList) {
+      const label = phrase('not in the shop, and skipped because the file has only prices')
+      unknownProducts.push([label, quoteValue(getDisplayTitle(imported))])
+      continue
+    }
+
     if (existing === undefined) {
-      const isUncounted = !isPriceList && imported.quantity === undefined && !archivedByName.has(imported.name)
+      const isUncounted = imported.quantity === undefined && !archivedByName.has(imported.name)
       if (isUncounted) plan.uncountedSkus++
-      if (!isPriceList)
-        plan.changes.push(isUncounted && startingQuantity ? { ...imported, quantity: startingQuantity } : imported)
-      notes.push(describeUnmatched(imported, archivedByName.get(imported.name), isPriceList))
+      plan.changes.push(isUncounted && startingQuantity ? { ...imported, quantity: startingQuantity } : imported)
+      notes.push(describeUnmatched(imported, archivedByName.get(imported.name)))
       continue
     }
 
@@ -90,31 +108,31 @@ export function planImport(
     }
   }
 
+  const skipNotes = formatCompleteNotes(unknownProducts)
+  const productLines = [...formatImportNotes(notes), ...skipNotes]
+
+  const laterNotes: ImportNote[] = []
   const matchedProducts = new Set(matches.values())
+  const wasSkipped = createSkippedMatcher(options.skippedProducts ?? [])
   for (const existing of shopProducts) {
     if (matchedProducts.has(existing)) continue
 
     if (removeOthers) plan.gone.push(existing.name)
-    const label = removeOthers ? 'deactivated' : 'not in the file, but still for sale'
-    notes.push([label, quoteValue(getDisplayTitle(existing))])
+    const label = wasSkipped(existing) ? 'skipped, but still for sale' : 'not in the file, but still for sale'
+    laterNotes.push([removeOthers ? 'deactivated' : label, quoteValue(getDisplayTitle(existing))])
   }
 
   const existingNames = new Set(shopProducts.map(({ name }) => name))
   const titleChanges = plan.changes.filter(({ name, title }) => title !== undefined || !existingNames.has(name))
   const retitled = new Map(titleChanges.map(({ name, title = name }) => [name, title]))
   const listingOptions = { retitled, gone: new Set(plan.gone), replaceImages }
-  const listingPlan = planListings(fileListings, shopListings, listingOptions, notes)
+  const listingPlan = planListings(fileListings, shopListings, listingOptions, laterNotes)
 
-  return { ...plan, ...listingPlan, lines: formatImportNotes(notes) }
+  return { ...plan, ...listingPlan, skipNotes, lines: [...productLines, ...formatImportNotes(laterNotes)] }
 }
 
-function describeUnmatched(
-  imported: ImportedProduct,
-  archived: ShopProduct | undefined,
-  isPriceList: boolean,
-): ImportNote {
+function describeUnmatched(imported: ImportedProduct, archived: ShopProduct | undefined): ImportNote {
   const title = quoteValue(getDisplayTitle(imported))
-  if (isPriceList) return ['not in the shop, and skipped because the file has only prices', title]
   if (archived === undefined) return ['new', title]
 
   const label = 'restored, keeping the old stock (to change it, import again with --counted)'

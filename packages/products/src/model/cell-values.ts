@@ -24,6 +24,11 @@ export function toSingleLine(text: string): string {
   return normalizeProductName(text.toWellFormed().replaceAll(/\p{Cc}+/gu, ' '))
 }
 
+/** Titles that differ only in their spaces look the same to customers. */
+export function toComparableTitle(text: string): string {
+  return toSingleLine(text).replaceAll(/\s+/g, ' ')
+}
+
 /** Handles and keywords that people type or correct by hand may differ in case or in a final period. */
 export function normalizeKeyword(text: string): string {
   return toSingleLine(text).normalize('NFKC').toLowerCase().replace(/\.$/, '')

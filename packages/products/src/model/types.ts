@@ -16,6 +16,12 @@ export interface ShopProduct {
   perCustomer?: number
 }
 
+/** What identifies the product of a row that an import leaves out. Either member may be ''. */
+export interface SkippedProduct {
+  sku: string
+  title: string
+}
+
 interface ListingOptionValues {
   name: string
   values: string[]

@@ -1,4 +1,4 @@
-import { getMaxPrice, maxNameLength, maxQuantity, namePattern } from '@bazaar/contract/api/limits'
+import { getMaxPrice, maxNameLength, maxProducts, maxQuantity, namePattern } from '@bazaar/contract/api/limits'
 import { isRelativePath, normalizeProductName, unsafeCharacterPattern } from '@bazaar/contract/api/product-name'
 import { fieldLabels, phrase } from './phrase.ts'
 
@@ -213,4 +213,9 @@ export function formatImportNotes(notes: readonly ImportNote[], maxItems = maxLi
         maxItems,
       )}`,
   )
+}
+
+/** Names every item, for notes on products that the owner has no other way to find, such as skipped ones. */
+export function formatCompleteNotes(notes: readonly ImportNote[]): string[] {
+  return formatImportNotes(notes, maxProducts)
 }

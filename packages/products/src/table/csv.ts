@@ -2,6 +2,8 @@ import type { DecimalSeparator } from '../model/amount.ts'
 import { phrase } from '../model/phrase.ts'
 
 export interface Sheet {
+  /** Only for Excel files: the name on the sheet's tab. */
+  name?: string
   /** All rows, including the empty ones, so that each row has the same number as in a spreadsheet. */
   rows: () => Iterable<string[]>
   /** Only for Excel files: returns the price in a cell as text, rounded to the currency's decimals. */

@@ -115,7 +115,8 @@ async function readWorkbookSheets(bytes: Uint8Array, decimals: number): Promise<
     // admin's Content Security Policy forbids.
     const archive = zipSync(unpackWorkbook(bytes), { level: 0 })
     const sheets = await readWorkbook(archive.buffer as ArrayBuffer)
-    return sheets.map(({ data }) => ({
+    return sheets.map(({ sheet: name, data }) => ({
+      name,
       separator: null,
       rows: () => data.map(row => row.map(cellToText)),
       priceAt: (row, column) => cellToText(roundPrice(data[row]?.[column], decimals)),

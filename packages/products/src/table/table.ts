@@ -7,7 +7,7 @@ import {
   splitWooCommerceList,
 } from '../model/cell-values.ts'
 import { fieldLabels, phrase } from '../model/phrase.ts'
-import { formatTruncatedList, quoteValue } from '../model/validation.ts'
+import { formatTruncatedList, type ImportNote, quoteValue } from '../model/validation.ts'
 import {
   type ColumnIndexes,
   type ColumnOverrides,
@@ -59,6 +59,8 @@ export interface ProductTable extends HeaderMapping {
   isStockInferred: boolean
   /** The unused columns that may have the stock, if none was recognized. */
   likelyStockHeadings: string[]
+  /** Names what may hold products, but isn't part of the table, such as a workbook's other sheets. */
+  outsideNotes: ImportNote[]
 }
 
 export interface ProductRow {
@@ -139,14 +141,12 @@ function searchSheets(
 
           // Parsing the file again would take as much time and memory again.
           const isComplete = inspected.readError === null && inspected.topRows.length < maxInspectedRows
-          const rows = iterateRows(isComplete ? { ...sheet, rows: () => inspected.topRows } : sheet, {
-            index,
-            cells,
-            columns,
-            isEscaped: isFromWooCommerce && !isThirdPartyExport,
-          })
+          const header = { index, cells, columns, isEscaped: isFromWooCommerce && !isThirdPartyExport }
+          const rows = iterateRows(isComplete ? { ...sheet, rows: () => inspected.topRows } : sheet, header)
+          const outsideNotes = [...noteSkusAboveHeader(sheet, header, topRows), ...noteOtherSheets(sheets, sheet)]
           const origin = { isFromWooCommerce, hasExportIds, isThirdPartyExport }
-          return { ...mapping, ...origin, headers: cells, fileColumns, isStockInferred, likelyStockHeadings, rows }
+          const stock = { isStockInferred, likelyStockHeadings }
+          return { ...mapping, ...origin, ...stock, headers: cells, fileColumns, outsideNotes, rows }
         }
 
         const fileColumns = describeColumns(cells, columns, dataRows)
@@ -253,7 +253,7 @@ function* iterateRows(sheet: Sheet, header: HeaderRow): Generator<ProductRow> {
     const row = createRow(sheet, header, cells, index)
     if (index > header.index) {
       yield { ...row, rowError: findStrayValueError(sheet, header, cells) }
-    } else if (looksLikeProduct(row)) {
+    } else if (looksLikeProduct(row, 'title')) {
       yield { ...row, rowError: phrase('this product is above the header row (row {row})', { row: header.index + 1 }) }
     }
   }
@@ -303,7 +303,24 @@ function findStrayValueError({ separator }: Sheet, header: HeaderRow, cells: rea
   )
 }
 
-function looksLikeProduct(row: ProductRow): boolean {
+/** Without a title, a row above the header may be a caption such as "Prices, 2026", so it's a note and no error. */
+function noteSkusAboveHeader(sheet: Sheet, header: HeaderRow, topRows: readonly string[][]): ImportNote[] {
+  return topRows
+    .slice(0, header.index)
+    .map((cells, index) => createRow(sheet, header, cells, index))
+    .filter(row => row.get('title') === '' && looksLikeProduct(row, 'sku'))
+    .map(row => [phrase('skipped because they are above the header row'), quoteValue(row.get('sku'))])
+}
+
+function noteOtherSheets(sheets: readonly Sheet[], chosen: Sheet): ImportNote[] {
+  return sheets
+    .filter(sheet => sheet !== chosen && sheet.name !== undefined && readTopRows(sheet, 1).topRows.length > 0)
+    .map(({ name }) => [phrase('sheets skipped because only one is read'), quoteValue(name)])
+}
+
+function looksLikeProduct(row: ProductRow, nameField: 'title' | 'sku'): boolean {
   const quantity = row.get('quantity') || '0'
-  return row.get('title') !== '' && parseAmount(row.get('price'), null) !== null && parseAmount(quantity, null) !== null
+  return (
+    row.get(nameField) !== '' && parseAmount(row.get('price'), null) !== null && parseAmount(quantity, null) !== null
+  )
 }

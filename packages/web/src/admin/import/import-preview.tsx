@@ -86,6 +86,7 @@ function Review({ upload, loaded, reload }: { upload: Upload; loaded: LoadedCata
     [file, catalog, choices, quantity],
   )
 
+  const notes = [...plan.skipNotes, ...file.notes]
   const counts = choices.shouldImportStock ? plan.counts : []
   const changedNames = new Set(
     [...plan.changes, ...plan.listings.flatMap(({ variants }) => variants)].map(({ name }) => name),
@@ -144,9 +145,9 @@ function Review({ upload, loaded, reload }: { upload: Upload; loaded: LoadedCata
           />
         )}
         {rows.length > 0 && <PreviewTable rows={rows} />}
-        {file.notes.length > 0 && (
+        {notes.length > 0 && (
           <Notice isNeutral title={t('Notes on this file')}>
-            <MessageList messages={file.notes} />
+            <MessageList messages={notes} />
           </Notice>
         )}
       </div>
