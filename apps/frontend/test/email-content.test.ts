@@ -29,7 +29,7 @@ function render(overrides: Partial<BuyerEmailInput>, brand: Partial<EmailBrand> 
     needsShipping: () => true,
     ...overrides,
   }
-  return renderEmail(createBuyerEmail(input), { name: input.settings.name, logo: null, ...brand })
+  return renderEmail(createBuyerEmail(input), { ...input.settings, logo: null, ...brand })
 }
 
 t.test("buyers' and sellers' text stays text in every email", async t => {
@@ -170,6 +170,40 @@ t.test("an email has the store's readable accent and header image, and links to 
 
   const withHugeHeader = render({}, { header: createHeader(2_000_000) })
   t.strictSame([withHugeHeader.images, withHugeHeader.html.includes('cid:')], [[], false])
+})
+
+t.test('an email begins with the logo and the name as Branding says, on a dark backing in a dark store', async t => {
+  const png = { contentType: 'image/png', bytes: Buffer.alloc(10) }
+  const readMasthead = async (showsName: boolean, appearance: EmailBrand['appearance'], logo: EmailBrand['logo']) => {
+    const composer = new EmailComposer({
+      account: { settings: { ...defaultSettings, name: 'Kiln "K"', showsName, appearance } },
+      brandImages: { read: async () => logo },
+      publicUrl: {},
+    } as unknown as EmailComposerDeps)
+    const { html } = await composer.composeTest()
+    const masthead = html.split('\n').find(line => line.includes('Kiln')) ?? ''
+
+    return {
+      alt: /alt="(.*?)"/.exec(masthead)?.[1],
+      text: masthead.replaceAll(/<.*?>/g, '').trim(),
+      backing: /background: (#\w+)/.exec(masthead)?.[1],
+    }
+  }
+  const name = 'Kiln &#34;K&#34;'
+
+  t.strictSame(await readMasthead(true, 'light', png), { alt: '', text: name, backing: undefined })
+  t.strictSame(await readMasthead(false, 'auto', png), { alt: name, text: '', backing: undefined })
+  t.strictSame(await readMasthead(true, 'dark', png), { alt: '', text: name, backing: '#131516' })
+  t.strictSame(await readMasthead(false, 'dark', png), { alt: name, text: '', backing: '#131516' })
+  t.strictSame(await readMasthead(false, 'dark', null), { alt: undefined, text: name, backing: undefined })
+})
+
+t.test('a message and a policy run in the direction of their own language', async t => {
+  const text = 'שלום!'
+  const expected = `<div dir="auto" style="text-align: start">${text}</div>`
+
+  t.match(render({ kind: 'message', messageText: text }).html, expected)
+  t.match(render({ settings: { ...defaultSettings, pages: [{ title: 'Terms', text }] } }).html, expected)
 })
 
 t.test("the tracking link has the destination if the carrier needs it, like the order page's", async t => {

@@ -86,10 +86,9 @@ export class EmailComposer {
   /** It has no logo, because reading one takes a replica. */
   composeOutage(alerts: readonly Alert[]): RenderedEmail {
     const { account, publicUrl } = this.#deps
-    const { name, accentColor } = account.settings
     const document = createAlertsEmail(alerts, { currency: account.currency, timeZone: 'UTC' }, publicUrl.adminUrl)
 
-    return renderEmail(document, { name, accentColor, header: null, logo: null })
+    return renderEmail(document, { ...account.settings, header: null, logo: null })
   }
 
   composeTest(): Promise<RenderedEmail> {
@@ -98,8 +97,7 @@ export class EmailComposer {
 
   async #render(document: EmailDocument, header: EmailBrand['header'] = null): Promise<RenderedEmail> {
     const { account, brandImages } = this.#deps
-    const { name, accentColor } = account.settings
 
-    return renderEmail(document, { name, accentColor, header, logo: await brandImages.read('logo') })
+    return renderEmail(document, { ...account.settings, header, logo: await brandImages.read('logo') })
   }
 }

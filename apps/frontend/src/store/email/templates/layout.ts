@@ -1,6 +1,6 @@
 /** The look of all emails. Mail programs ignore most CSS, so it's built from tables and inline styles. */
 
-import { chooseLanguage, languages } from '@bazaar/contract'
+import { chooseLanguage, languages, type PublicStoreSettings } from '@bazaar/contract'
 import { adjustAccent } from '@bazaar/contract/store/color'
 
 /** The largest header image that is attached. A larger one would slow down every email, so it's left out. */
@@ -8,6 +8,9 @@ const maxHeaderBytes = 300 * 1024
 
 const quietStyle = 'font-size: 14px; color: #59605f'
 const dividerStyle = 'border-top: 1px solid #e3e6e2'
+
+/** The page color of a dark storefront. The gradient repeats it, because Gmail's dark mode inverts plain colors. */
+const darkBackingStyle = 'background: #131516; background-image: linear-gradient(#131516, #131516); color: #fff'
 
 export interface EmailLink {
   readonly label: string
@@ -51,8 +54,7 @@ interface EmailImage {
   readonly bytes: Buffer
 }
 
-export interface EmailBrand {
-  readonly name: string
+export interface EmailBrand extends Pick<PublicStoreSettings, 'name' | 'showsName' | 'appearance'> {
   readonly logo: EmailImage | null
   readonly header?: EmailImage | null
   /** The color of the button and the links, as the seller chose it. */
@@ -122,15 +124,11 @@ function renderHtml(document: EmailDocument, brand: EmailBrand): string {
   const { language, subject, heading, blocks } = document
   const accent = adjustAccent(brand.accentColor ?? null, 'light')
 
-  // The name stands beside the logo, so nothing is missing when images are blocked.
-  const logo = brand.logo
-    ? '<img src="cid:logo" alt="" height="36" style="max-width: 180px; object-fit: contain; vertical-align: middle; margin-right: 8px"> '
-    : ''
   const headerStyle = 'display: block; width: 100%; max-height: 180px; object-fit: cover; border-radius: 8px'
   const header = `<img src="cid:header" alt="" width="512" style="${headerStyle}">`
   const headingStyle = 'margin: 0; font-size: 26px; line-height: 1.2; font-weight: 600; letter-spacing: -0.5px'
   const rows = [
-    row('', `${logo}<b>${escapeHtml(brand.name)}</b>`),
+    renderMasthead(brand),
     ...(brand.header ? [row('padding-top: 18px', header)] : []),
     row('padding-top: 28px', `<h1 style="${headingStyle}">${escapeHtml(heading)}</h1>`),
     ...blocks.map(block => renderHtmlBlock(block, accent)),
@@ -151,6 +149,22 @@ ${table(pageStyle, [`<tr><td align="center" style="padding: 32px 12px">${content
 `
 }
 
+function renderMasthead({ name, logo, showsName, appearance }: EmailBrand): string {
+  const nameHtml = `<b>${escapeHtml(name)}</b>`
+  if (logo === null) return row('', nameHtml)
+
+  // Outlook sizes an image by its attributes. Other programs use the limits, which keep a wide logo's proportions.
+  const [width, height] = showsName ? [140, 36] : [240, 44]
+  const imageStyle = `height: auto; max-width: ${width}px; max-height: ${height}px; vertical-align: middle`
+  // Without the name beside it, the logo's alternative text names the store when images are blocked.
+  const alt = showsName ? '' : escapeHtml(name)
+  const image = `<img src="cid:logo" alt="${alt}" height="${height}" style="${imageStyle}; margin-right: 8px">`
+
+  // Emails are always light, and a dark store's logo may be white.
+  const style = appearance === 'dark' ? `padding: 14px 16px; border-radius: 8px; ${darkBackingStyle}` : ''
+  return row(style, showsName ? `${image} ${nameHtml}` : image)
+}
+
 function renderHtmlFooter(
   { footerLinks = [], policies = [] }: EmailDocument,
   brand: EmailBrand,
@@ -158,7 +172,7 @@ function renderHtmlFooter(
 ): string {
   const links = footerLinks.map(link => renderHtmlLink(link, `color: ${accent}`)).join(' · ')
   const policyRows = policies.map(({ title, text }) =>
-    row('padding: 20px 24px 0; text-align: left', `<b>${escapeHtml(title)}</b><br>${escapeLines(text)}`),
+    row('padding: 20px 24px 0; text-align: left', `<b>${escapeHtml(title)}</b>${renderProse(text)}`),
   )
 
   return table('max-width: 560px; font-size: 13px; line-height: 1.6; color: #59605f', [
@@ -170,7 +184,7 @@ function renderHtmlFooter(
 function renderHtmlBlock(block: Block, accent: string): string {
   switch (block.type) {
     case 'paragraph':
-      return row('padding-top: 14px', escapeLines(block.text))
+      return row('padding-top: 14px', renderProse(block.text))
     case 'note':
       return row(`padding-top: 12px; ${quietStyle}`, escapeLines(block.text))
     case 'notice': {
@@ -190,6 +204,11 @@ function renderHtmlBlock(block: Block, accent: string): string {
     case 'section':
       return renderSectionTitle(block.title) + row('', escapeLines(block.text))
   }
+}
+
+/** A seller may write a message or a policy in a right-to-left language, whatever the language of the email. */
+function renderProse(text: string): string {
+  return `<div dir="auto" style="text-align: start">${escapeLines(text)}</div>`
 }
 
 function renderSectionTitle(title: string): string {
