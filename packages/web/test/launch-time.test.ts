@@ -1,6 +1,6 @@
 import './fixtures/browser-globals.ts'
 import t from 'tap'
-import { findTimeZone } from '../src/admin/frame/find-time-zone.ts'
+import { findTimeZone, listTimeZones } from '../src/admin/frame/find-time-zone.ts'
 import { clusterStatus } from '../src/admin/state/cluster-status.ts'
 import {
   checkLaunchTime,
@@ -50,7 +50,9 @@ t.test("the shop's zone still applies while every replica is down", async t => {
 })
 
 t.test('a city stands for the time zone that is named after it', async t => {
-  t.strictSame(['London', 'new york', 'São Paulo', 'St. John’s', 'europe/berlin', 'utc'].map(findTimeZone), [
+  const find = (text: string) => findTimeZone(text, 'UTC')
+
+  t.strictSame(['London', 'new york', 'São Paulo', 'St. John’s', 'europe/berlin', 'utc'].map(find), [
     'Europe/London',
     'America/New_York',
     'America/Sao_Paulo',
@@ -58,6 +60,20 @@ t.test('a city stands for the time zone that is named after it', async t => {
     'Europe/Berlin',
     'UTC',
   ])
-  t.match(findTimeZone('Kolkata'), /^Asia\/(Kolkata|Calcutta)$/)
-  for (const text of ['York', 'Europe', 'BST', 'Europe/Leeds', '']) t.equal(findTimeZone(text), undefined, text)
+  t.match(find('Kolkata'), /^Asia\/(Kolkata|Calcutta)$/)
+  for (const text of ['York', 'Europe', 'BST', 'Europe/Leeds', '']) t.equal(find(text), undefined, text)
+})
+
+t.test('a zone with a reversed sign is neither suggested nor found, unless the shop already has it', async t => {
+  const { supportedValuesOf } = Intl
+  t.teardown(() => {
+    Intl.supportedValuesOf = supportedValuesOf
+  })
+  // Firefox lists these zones, and Node.js doesn't.
+  Intl.supportedValuesOf = () => ['Etc/GMT+1', 'Etc/GMT-5', 'Europe/Berlin', 'UTC']
+
+  for (const text of ['GMT-5', 'gmt+1', 'Etc/GMT-5']) t.equal(findTimeZone(text, 'UTC'), undefined, text)
+  t.equal(findTimeZone('Etc/GMT-5', 'Etc/GMT-5'), 'Etc/GMT-5')
+  t.equal(findTimeZone('GMT-5', 'Etc/GMT-5'), undefined)
+  t.strictSame(listTimeZones(), ['Europe/Berlin', 'UTC'])
 })

@@ -12,7 +12,7 @@ import { Dialog, DialogActions } from '../ui/dialog.tsx'
 import { TextField } from '../ui/fields.tsx'
 import { Form } from '../ui/form.tsx'
 import { showToast } from '../ui/toast-state.ts'
-import { findTimeZone } from './find-time-zone.ts'
+import { findTimeZone, listTimeZones } from './find-time-zone.ts'
 
 const maxClockSkewMs = 15 * 60_000
 
@@ -34,7 +34,7 @@ async function saveTimeZone(timeZone: string): Promise<void> {
 }
 
 async function saveTypedTimeZone(text: string): Promise<void> {
-  const zone = findTimeZone(text)
+  const zone = findTimeZone(text, getTimeZoneName(shopTimeZone.value))
   if (zone === undefined) {
     const message = t('Enter a time zone, such as Europe/London, or type a large city nearby and choose from the list.')
     throw new ApiRequestError('INVALID', message)
@@ -122,7 +122,7 @@ const TimeZoneDialog = () => (
         required
       />
       <datalist id="zones">
-        {Intl.supportedValuesOf('timeZone').map(name => (
+        {listTimeZones().map(name => (
           <option key={name} value={name} />
         ))}
       </datalist>

@@ -1,13 +1,21 @@
 import { normalizeTimeZone } from '@bazaar/contract/util/days'
 
-/** Returns the time zone with this name, or the only one that is named after this city. */
-export function findTimeZone(text: string): string | undefined {
+/** These zones have their sign reversed: `Etc/GMT-5` is five hours ahead of UTC. Firefox lists them. */
+const isReversed = (zone: string): boolean => /^Etc\/GMT[+-]/.test(zone)
+
+export const listTimeZones = (): string[] => Intl.supportedValuesOf('timeZone').filter(zone => !isReversed(zone))
+
+/**
+ * Returns the time zone with this name, or the only one that is named after this city. A zone with a reversed sign is
+ * found only if it's already the shop's.
+ */
+export function findTimeZone(text: string, currentZone: string): string | undefined {
   const name = text
     .normalize('NFD')
     .replace(/[\p{M}.'’]/gu, '')
     .replace(/\s+/g, '_')
     .toLowerCase()
-  const zones = Intl.supportedValuesOf('timeZone')
+  const zones = listTimeZones()
   const listed = zones.filter(zone => zone.toLowerCase().endsWith(`/${name}`))
 
   // Some browsers list a renamed city under its old name only, such as Calcutta, but understand the new one too.
@@ -15,5 +23,6 @@ export function findTimeZone(text: string): string | undefined {
   const unlisted = new Set([...regions].flatMap(region => normalizeTimeZone(`${region}/${name}`) ?? []))
 
   const matches = listed.length > 0 ? listed : [...unlisted]
-  return normalizeTimeZone(name) ?? (matches.length === 1 ? matches[0] : undefined)
+  const found = normalizeTimeZone(name) ?? (matches.length === 1 ? matches[0] : undefined)
+  return found !== undefined && isReversed(found) && found !== currentZone ? undefined : found
 }
