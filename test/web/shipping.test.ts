@@ -3,6 +3,7 @@ import type { CheckoutResponse } from '@bazaar/contract'
 import t, { type Test } from 'tap'
 import { assertShape } from '../support/assert-shape.ts'
 import { browserErrors, findAccessibilityViolations, launchBrowser, openPage } from '../support/browser.ts'
+import { createPng } from '../support/images.ts'
 import { startMockSmtpServer } from '../support/mocks/smtp-server.ts'
 import { scan } from '../support/scanner.ts'
 import { buy, checkOut, withdraw } from '../support/store/buyer.ts'
@@ -335,6 +336,31 @@ t.test("each slip of one print job is in its buyer's language, and so is Stripe'
   await goTo(`ship/slips/${german.number}`)
   t.match(await getSlip('de'), /Abholung durch.*Bestellung.*\nAbholung\n.*2 Stk\./s)
   t.ok(stripe.all('shipping_rate').some(rate => rate.display_name === 'Abholung'))
+})
+
+t.test('a slip shows the logo and the name as Branding says, and only the name in a dark store', async t => {
+  const { number } = await buyAs('Buyer Branded')
+  await store.requestOrThrow('PUT', '/store/logo', createPng(600, 100))
+
+  const header = page.getByRole('article').locator('header')
+  const cases = [
+    [{ appearance: 'dark', showsName: false }, ['Kiln'], []],
+    [{ appearance: 'light', showsName: false }, [], [['Kiln', 240, 40]]],
+    [{ appearance: 'auto', showsName: true }, ['Kiln'], [['', 140, 23]]],
+  ] as const
+
+  await goTo(`ship/slips/${number}`)
+  for (const [branding, names, logos] of cases) {
+    await store.requestOrThrow('PUT', '/store', { name: 'Kiln', ...branding })
+    await page.reload()
+    await header.getByText('Kiln').or(header.getByAltText('Kiln')).waitFor()
+
+    const shownLogos = await header.locator('img').evaluateAll(async images => {
+      await Promise.all(images.map(image => image.decode()))
+      return images.map(({ alt, width, height }) => [alt, width, height])
+    })
+    t.strictSame([await header.locator('b').allTextContents(), shownLogos], [names, logos], branding.appearance)
+  }
 })
 
 t.test('on a phone, packing asks for the units that are left, and nothing covers the tracking field', async t => {

@@ -164,21 +164,21 @@ function ChecklistLine({ line, onChange, onMissing }: ChecklistLineProps) {
   const isComplete = unitIds.every(id => checkedUnits.value.has(id))
 
   return (
-    <li class="stack">
-      <div class="row">
+    <li class="row wrap">
+      <div class="row packing-item">
         <Thumbnail sku={name} />
         <span class="grow">
           <b class={units > 1 ? 'many' : undefined}>{formatInteger(units)}&nbsp;×</b> <b>{product}</b>
           {getDisplayedSku(line) && <small>{name}</small>}
           {!needsShipping(name) && <small>{t('Needs no shipping')}</small>}
+          <Button
+            variant="link"
+            class={isComplete ? 'report-missing unneeded' : 'report-missing'}
+            aria-label={t('Report missing: {product}', { product })}
+            onClick={onMissing}
+            label={t('Report missing')}
+          />
         </span>
-        <Button
-          variant="link"
-          class={isComplete ? 'report-missing unneeded' : 'report-missing'}
-          aria-label={t('Report missing: {product}', { product })}
-          onClick={onMissing}
-          label={t('Report missing')}
-        />
       </div>
       {groups.length > 0 && (
         <div class="row wrap unit-boxes">

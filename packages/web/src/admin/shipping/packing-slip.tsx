@@ -41,7 +41,11 @@ export function PackingSlip({ order }: { order: OrderWithBuyer }) {
         <Destination order={order} language={language} />
         <OrderFacts order={order} language={language} page={index + 1} pageCount={pageCount} />
       </div>
-      {order.data?.note && <p class="remark">{order.data.note}</p>}
+      {order.data?.note && (
+        <p class="remark" dir="auto">
+          {order.data.note}
+        </p>
+      )}
       <ul class="list">
         {lines.slice(index * maxLinesPerPage, (index + 1) * maxLinesPerPage).map(line => (
           <SlipLine key={line.name} line={line} language={language} />
@@ -71,12 +75,16 @@ function SlipLine({ line, language }: { line: UnreturnedLine; language: Language
 }
 
 function ShopName({ wording }: { wording: SlipWording }) {
-  const { name, logo } = storeInfo.value ?? {}
+  const { name, logo, showsName, appearance } = storeInfo.value ?? {}
+  const title = name || wording.title
+
+  // A dark store's logo may be white, which doesn't show on paper.
+  if (!logo || appearance === 'dark') return <b>{title}</b>
 
   return (
     <span class="row">
-      {logo && <img class="logo" src={logo} alt="" />}
-      <b>{name || wording.title}</b>
+      <img src={logo} alt={showsName ? '' : title} />
+      {showsName && <b>{title}</b>}
     </span>
   )
 }
