@@ -160,6 +160,15 @@ t.test('a customer buys using only the keyboard, sees that the order has shipped
 
   const trackingLink = page.getByRole('link', { name: 'Track package' })
   t.equal(await trackingLink.getAttribute('href'), 'https://www.ups.com/track?tracknum=1Z9')
+  t.match(
+    await page.locator('.part').innerText(),
+    'If you have a right of withdrawal, you can use it for all or part of your order.\n\nWithdraw from contract',
+    'the page promises no right, because a ticket has none',
+  )
+
+  await page.emulateMedia({ media: 'print' })
+  t.equal(await page.locator(':is(.button, nav, .cart-link):visible').count(), 0, 'a printout has no controls')
+  await page.emulateMedia({ media: 'screen' })
 
   // Emails from older releases have this link.
   await page.goto(`${store.url}/?paid=${id}#withdraw`)
