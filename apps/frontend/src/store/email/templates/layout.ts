@@ -150,7 +150,7 @@ ${table(pageStyle, [`<tr><td align="center" style="padding: 32px 12px">${content
 }
 
 function renderMasthead({ name, logo, showsName, appearance }: EmailBrand): string {
-  const nameHtml = `<b>${escapeHtml(name)}</b>`
+  const nameHtml = `<b style="display: inline-block">${escapeHtml(name)}</b>`
   if (logo === null) return row('', nameHtml)
 
   // Outlook sizes an image by its attributes. Other programs use the limits, which keep a wide logo's proportions.
