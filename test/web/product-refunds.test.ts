@@ -381,6 +381,34 @@ t.test('a run survives a colleague who archives the product, and leaves an order
   t.strictSame(orders.map(listRefunds), [[3000], []])
 })
 
+t.test('a variant that a colleague adds in the meantime stays on sale, and the run goes ahead', async t => {
+  const [standing, seated] = await addConcert('Revue')
+  await order({ [standing]: 1 })
+  const page = await openPreview(t, standing)
+
+  await store.addProduct({ name: 'Revue-box', price: 50, quantity: 4 })
+  const listing = await store.requestOrThrow('GET', '/listings/revue')
+  const options = [{ name: 'Ticket', values: ['Standing', 'Seated', 'Box'] }]
+  const variants = [
+    ...listing.variants.map(({ name, values }) => ({ name, values })),
+    { name: 'Revue-box', values: ['Box'] },
+  ]
+  await store.requestOrThrow('PUT', '/listings', { listings: [{ id: 'revue', options, variants }] })
+
+  await confirm(page)
+  t.equal(await readResult(page), 'Refunded €30.00 in 1 order.')
+  t.strictSame(await readArchivedStocks(standing, seated, 'Revue-box'), [99, 100])
+})
+
+t.test('if no order can be refunded, the dialog says that the product stays on sale', async t => {
+  const [sku] = await addConcert('Busking')
+  await store.requestOrThrow('POST', '/orders', { lines: [{ name: sku, quantity: 1 }] })
+
+  const page = await openPreview(t, sku)
+  t.equal(await page.getByLabel('Archive').count(), 0)
+  t.equal(await page.getByText('This stays on sale').count(), 1)
+})
+
 t.test('an order needs a look if its other items leave the shipping unused', async t => {
   const [poster] = await addConcert('Poster')
   const [ticket] = await addConcert('Stream')
@@ -453,6 +481,7 @@ t.test('no message is sent while Stripe rejects the key', async t => {
   await confirm(page)
   await page.getByText('Couldn’t check Stripe').waitFor()
   t.strictSame(await countNews(orders), Array(5).fill(0))
+  t.strictSame(await readArchivedStocks(sku), [])
 })
 
 t.test('the run stops while Stripe is unreachable, instead of waiting for it in every order', async t => {

@@ -28,7 +28,7 @@ t.test('all servers show one alert for the refunds that wait for funds, until th
   await server.record(5, [succeeded, processing])
   t.strictSame(server.alerts, [], 'other pending refunds need nothing')
 
-  for (const number of [7, 9, 7]) {
+  for (const number of [9, 7, 9]) {
     clock.now += 1000
     await server.record(number, [succeeded, held])
   }

@@ -216,6 +216,7 @@ t.test('no refund is offered during a dispute or another refund, or once the mon
     [createOrder({ dispute: {} }), 'disputed', /dispute/],
     [createOrder({ unconfirmedRefund: { since: 1 } }), 'refundUnconfirmed', /confirmed/],
     [createOrder({ requestedRefundTotal: 5 }), 'fulfilled', /confirmed/],
+    [createOrder({ requestedRefundTotal: 5 }, { lines: [], packed: false }), 'refundPending', /confirmed/],
     [createOrder({ chargedBack: 71.33 }), 'chargedBack', /bank/],
     [createOrder({ pendingRefunds: 71.33 }), 'refundPending', /nothing left/],
     [createOrder({}, { refunded: 71.33 }), 'refunded', /nothing left/],

@@ -54,7 +54,9 @@ export const Alert = Type.Object(
       Type.String({ description: 'What is affected, such as a replica, a webhook, or a Stripe permission.' }),
     ),
     detail: Type.Optional(
-      Type.String({ description: 'The reason that Stripe or another service gave, or the affected orders.' }),
+      Type.String({
+        description: 'The reason that Stripe or another service gave, or the numbers of the affected orders.',
+      }),
     ),
     count: Type.Optional(Type.Integer({ description: 'How many days old the last backup is.' })),
   },

@@ -20,7 +20,10 @@ interface WaitingOrder {
 
 type WaitingRefundsDeps = PaymentBasics<'account' | 'orders' | 'records' | 'wallClock'>
 
-/** Tracks the refunds that Stripe holds until the balance covers them. An order only says that a refund is pending. */
+/**
+ * Tracks the refunds that Stripe holds until the balance covers them. They're kept here because an order doesn't record
+ * why its refund is pending.
+ */
 export class WaitingRefunds {
   readonly #deps: WaitingRefundsDeps
   readonly #waiting: SharedValue<readonly WaitingOrder[]>
@@ -36,7 +39,8 @@ export class WaitingRefunds {
     const waiting = this.#waiting.get()
     if (waiting[0] === undefined) return []
 
-    const numbers = waiting.slice(0, maxNamedOrders).map(({ order }) => `#${order}`)
+    const sorted = waiting.map(({ order }) => order).sort((a, b) => a - b)
+    const numbers = sorted.slice(0, maxNamedOrders).map(order => `#${order}`)
     const detail = [...numbers, ...(waiting.length > maxNamedOrders ? ['…'] : [])].join(', ')
     const problem = `Stripe is holding refunds, because your balance is too low (${detail}).`
     const fix = "Add funds in Stripe's Dashboard, or the refunds fail after 45 days."
@@ -55,7 +59,7 @@ export class WaitingRefunds {
     })
   }
 
-  /** Version 1.5 settles a refund without calling `record`, and nothing reads Stripe for a voided test order. */
+  /** Drops the orders without a pending refund. `record` misses those that version 1.5 settled, and voided ones. */
   async dropFinishedIfDue(): Promise<void> {
     const { account, orders, wallClock } = this.#deps
     const waiting = this.#waiting.get()

@@ -1,5 +1,6 @@
 import { dayMs } from '@bazaar/contract/util/days'
 import { useEffect, useState } from 'preact/hooks'
+import { requestConcurrently } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
 import { persistedSignal, safeLocalStorage } from '../../shared/storage.ts'
 import { useAction } from '../../shared/ui/hooks.ts'
@@ -8,10 +9,10 @@ import { sendMessage } from '../orders/messages.ts'
 import { ActionError } from '../orders/order-dialog.tsx'
 import { isOnlineOrder } from '../orders/order-helpers.ts'
 import { syncWithStripe } from '../orders/order-updates.ts'
-import { archiveProducts } from '../products/bulk-changes.ts'
 import type { ProductGroup } from '../products/store-order.ts'
 import { refreshAlerts } from '../state/alerts.ts'
 import { formatCurrency } from '../state/format.ts'
+import { archiveIfActive } from '../state/listing-state.ts'
 import { products } from '../state/product-state.ts'
 import { userCan } from '../state/shop-info.ts'
 import { Button } from '../ui/button.tsx'
@@ -58,7 +59,7 @@ export function ProductRefundDialog({ product, skus, rows: selected, onClose }: 
 
   const [wantsArchiving, setWantsArchiving] = useState(true)
   const onSale = skus.flatMap(name => products.value.get(name) ?? [])
-  const canArchive = onSale.length > 0 && userCan('stock')
+  const canArchive = onSale.length > 0 && ready.length > 0 && userCan('stock')
 
   const { run, isBusy, error } = useAction()
   const [doneCount, setDoneCount] = useState(0)
@@ -71,10 +72,10 @@ export function ProductRefundDialog({ product, skus, rows: selected, onClose }: 
     const controller = new AbortController()
     setStopper(controller)
     lastRun.value = { skus: skus.join('\n'), text: message.text, at: Date.now() }
-    if (canArchive && wantsArchiving) await archive({ ...product, skus: onSale })
 
     // If Stripe is unreachable or rejects the key, this throws before any buyer is told of a refund.
     if (message.canSend && ready[0] !== undefined) await syncWithStripe(ready[0].order.number)
+    if (canArchive && wantsArchiving) await requestConcurrently(onSale, archiveIfActive)
 
     // A repeated run leaves out the orders that are already refunded, so all messages are queued before any refund.
     const sendsMessage = message.canSend && !controller.signal.aborted
@@ -136,7 +137,11 @@ export function ProductRefundDialog({ product, skus, rows: selected, onClose }: 
         />
       )}
       {onSale.length > 0 && !canArchive && (
-        <Notice title={t('This stays on sale')}>{t('Ask someone with the Products permission to archive it.')}</Notice>
+        <Notice title={t('This stays on sale')}>
+          {userCan('stock')
+            ? t('To stop selling it, archive it under Products.')
+            : t('Ask someone with the Products permission to archive it.')}
+        </Notice>
       )}
       <MessageComposer draft={message} label={t('Message to the buyers (optional)')} extraEmailCount={ready.length} />
       <div class="stack dialog-footer">
@@ -166,10 +171,5 @@ function describeArchiving(product: ProductGroup, skus: readonly string[]): stri
   const variants = listVariants(product)
   const chosen = variants.filter(({ name }) => skus.includes(name)).map(({ label }) => label)
   const items = chosen.length === variants.length ? product.title : chosen.join(', ')
-  return t('Archive {items} first, to stop selling online and in the Register', { items })
-}
-
-async function archive(product: ProductGroup): Promise<void> {
-  const [failure] = (await archiveProducts([product])).failures.values()
-  if (failure !== undefined) throw failure
+  return t('Archive {items} first, so that nobody can buy it online or in the Register', { items })
 }

@@ -86,7 +86,10 @@ export function planProductRefund(order: OrderDetails, skus: readonly string[]):
   return { status: 'ready', quantities, amount, shipping: sumAmounts([amount, -due]) }
 }
 
-/** The shop cancels such an order by itself only once a refund has succeeded, so never if the order was free. */
+/**
+ * Whether an unshipped order has no items left. The shop cancels it only after a successful refund, so the run has to
+ * cancel pending and free ones.
+ */
 export const needsCancellation = (order: OrderDetails): boolean =>
   order.state === 'placed' && order.packed !== true && selectAllItems(order).size === 0
 

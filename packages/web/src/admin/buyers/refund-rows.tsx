@@ -24,7 +24,7 @@ const reasons: Record<Exclude<ProductRefundPlan, PlannedRefund>['reason'], strin
   settled: t('A return was settled without a refund.'),
   otherAmount: t('Because of another refund, return, or cancellation, a different amount is owed.'),
   freeItems: t('A refund would also cancel the order’s free items.'),
-  unusedShipping: t('The remaining items need no shipping, so you may owe the shipping too.'),
+  unusedShipping: t('The remaining items need no shipping, so you may also owe the shipping cost.'),
 }
 
 /** A titled list of orders, each with its refund or the reason why it gets none. */

@@ -1,7 +1,7 @@
 /** Refunds a product in many orders. Every request names a total, so repeated or concurrent runs pay only once. */
 import type { OrderDetails } from '@bazaar/contract'
 import { sumIssuedRefunds } from '@bazaar/contract/api/money'
-import { ApiRequestError, delay, requestConcurrently } from '../../shared/api.ts'
+import { ApiRequestError, catchApiError, delay, requestConcurrently } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
 import { isRefundUnderway } from '../orders/order-status.ts'
 import { refundOrder, sendOrderUpdate, syncWithStripe } from '../orders/order-updates.ts'
@@ -71,7 +71,10 @@ const createRefusalsError = (): ApiRequestError =>
 const createUnconfirmedError = ({ number }: OrderDetails): ApiRequestError =>
   new ApiRequestError(
     'INVALID',
-    t('Stopped, because Stripe hasn’t confirmed the refund for order #{number}.', { number }),
+    t(
+      'Stopped, because Stripe hasn’t confirmed the refund for order #{number}. If your API key is the cause, Home says so.',
+      { number },
+    ),
   )
 
 /** Records the return, refunds, and cancels. If the tab closes in between, the next run takes the remaining steps. */
@@ -101,6 +104,12 @@ async function refundAsPreviewed(
     if (sumIssuedRefunds(order) <= earlierRefunds) return isRefundUnderway(order) ? 'unconfirmed' : 'refused'
   }
 
-  if (needsCancellation(order)) await sendOrderUpdate(order, { state: 'cancelled', restock: false })
+  if (needsCancellation(order)) await cancelIfUnchanged(order)
   return 'finished'
+}
+
+/** The refund counts even if someone has changed the order since. The result then lists it for another run. */
+async function cancelIfUnchanged(order: OrderDetails): Promise<void> {
+  const error = await catchApiError(() => sendOrderUpdate(order, { state: 'cancelled', restock: false }))
+  if (error !== null && error.reason !== 'CHANGED') throw error
 }

@@ -62,7 +62,7 @@ const describers: Record<AlertKind, Describe> = {
     icon: 'undo',
     isUrgent: true,
     title: t('Your Stripe balance is too low for refunds'),
-    text: t('Add funds in Stripe’s Dashboard, or these orders’ refunds fail after 45 days: {numbers}', {
+    text: t('Refunds for {numbers} are on hold. Add funds in Stripe’s Dashboard, or they fail after 45 days.', {
       numbers: detail,
     }),
   }),

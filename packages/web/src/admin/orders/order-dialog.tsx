@@ -43,7 +43,10 @@ export interface DialogState {
   readonly isBusy: boolean
   readonly error: ApiRequestError | null
   readonly close: () => void
-  /** Shows the order that `load` returns, or else its error. By default, it says so only if the status has changed. */
+  /**
+   * Shows the order that `load` returns, or else its error. `assertSame` reports a change. The default reports only a
+   * changed status.
+   */
   readonly reload: (load: () => Promise<OrderWithBuyer>, assertSame?: typeof assertSameStatus) => Promise<unknown>
   /** Closes the dialog if the action succeeds. */
   readonly submit: (action: () => Promise<unknown>) => Promise<void>

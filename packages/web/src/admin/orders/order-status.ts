@@ -102,7 +102,7 @@ function getProgress(order: OrderDetails): OrderProgress {
   if (state === 'held') return isOnlineOrder(order) ? 'inCheckout' : 'unpaid'
   if (isAbandonedCart(order)) return 'abandoned'
   if (state === 'expired') return 'expired'
-  if (isRefundUnderway(order) && state === 'cancelled') return 'refundPending'
+  if (isRefundUnderway(order) && (state === 'cancelled' || countUnreturnedUnits(order) === 0)) return 'refundPending'
 
   if (getRefundableAmount(order) === 0) {
     if (payment?.chargedBack) return 'chargedBack'

@@ -12,7 +12,7 @@ import { assertSameStatus, assertSameVersion, syncWithStripe } from './order-upd
 import { getRefundableAmount } from './refund-plan.ts'
 
 /** How long a dialog waits for Stripe before staff can choose to pay back another way. */
-const maxExclusiveWaitMs = 3000
+const otherMethodsDelayMs = 3000
 
 interface StripeCheck {
   /** While this is true, the dialog must show no amount. */
@@ -34,13 +34,13 @@ export function useStripeCheck(state: DialogState, method: RefundMethod | undefi
   useEffect(() => {
     if (status === 'done') return
 
-    const timer = setTimeout(() => setStatus('slow'), maxExclusiveWaitMs)
+    const timer = setTimeout(() => setStatus('slow'), otherMethodsDelayMs)
     const read = syncWithStripe(order.number)
 
     void catchApiError(() => read).then(async () => {
       clearTimeout(timer)
 
-      // Staff may already see an amount, or be recording it. A late response mustn't change it without saying so.
+      // If an amount is already shown, report any change to the order. If a refund is being saved, ignore the response.
       const { state, isChecking } = latest.current
       if (!state.isBusy) await state.reload(() => read, isChecking ? assertSameStatus : assertSameVersion)
       setStatus('done')

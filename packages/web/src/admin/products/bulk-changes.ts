@@ -4,7 +4,7 @@ import { maxListingsPerRequest } from '@bazaar/contract/store/listing-rules'
 import { ApiRequestError, catchApiError, requestConcurrently, requestWithRetry } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
 import { BulkRun } from '../state/bulk-run.ts'
-import { archiveSku, fetchListingBySku, listingsBySku, loadListings } from '../state/listing-state.ts'
+import { archiveIfActive, fetchListingBySku, listingsBySku, loadListings } from '../state/listing-state.ts'
 import { getRowId } from './bulk-selection.ts'
 import type { ProductGroup } from './store-order.ts'
 
@@ -86,9 +86,7 @@ export async function archiveProducts(
 
   await requestConcurrently(targets, ({ group, sku }) =>
     run.attempt([group], async () => {
-      const error = await catchApiError(() => archiveSku(sku))
-      if (error === null) archived.push(sku)
-      else if (error.reason !== 'PRODUCT_NOT_FOUND') throw error
+      if (await archiveIfActive(sku)) archived.push(sku)
     }),
   )
 
