@@ -156,6 +156,7 @@ t.test('importing an unchanged export plans no change and no download', async t 
         uncountedSkus: 0,
         listings: [],
         downloads: [],
+        skipNotes: [],
         lines: [],
       })
     })
