@@ -142,6 +142,7 @@ testRows('an unpaid order', [
     update(processing, { change: { hold: 30 * 24 * 3600 } }),
   ],
   ['is reserved only once', createOrder('held', processing), debit, none, { now: now + hourMs }],
+  ["isn't reserved again for a debit once canceled", createOrder('cancelled', open), debit, update(processing)],
   ['awaits a debit even without stock', createOrder('expired', open), debit, update(processing), { wasRejected: true }],
   [
     'is canceled when its debit fails',
@@ -169,6 +170,12 @@ testRows('a payment', [
     update({ ...charged, ...lateRefund }),
   ],
   [
+    'needs no refund and no alert if the canceled order was free',
+    createOrder('cancelled', unpaid),
+    createSnapshot({ total: 0 }, { lines: [] }),
+    update({ ...charged, amount: 0 }),
+  ],
+  [
     'keeps what each line cost if it comes too late',
     createOrder('cancelled', unpaid),
     createSnapshot({}, { lines: [{ ...mugs, total: 1667 }] }),
@@ -188,7 +195,27 @@ testRows('a payment', [
   ['is ignored for a void order', createOrder('cancelled', { ...open, isVoid: true }), paid, none],
 ])
 
+const mugsAndCaps = createOrder('held', open, {
+  lines: ['mug', 'cap'].map(name => ({ name, quantity: 2, price: 10, returned: 0 })),
+  extras: undefined,
+})
+const placeWith = (title: string, price: number) => ({
+  change: { state: 'placed' as const, extras: [{ title, price }] },
+})
+
 testRows("Stripe's amounts", [
+  [
+    'a discount on one product stays with it, in whatever order Stripe lists the lines',
+    mugsAndCaps,
+    createSnapshot({ total: 3500, discount: 500 }, { lines: [{ ...mugs, name: 'cap', total: 1500 }, mugs] }),
+    update({ ...charged, amount: 35, lineTotals: [20, 15] }, placeWith('Discount', -5)),
+  ],
+  [
+    "a line's total isn't used if staff have changed its quantity since",
+    held,
+    createSnapshot({}, { lines: [{ ...mugs, quantity: 1, total: 1000 }] }),
+    update(charged, place()),
+  ],
   [
     'a discount is an adjustment',
     held,
@@ -271,6 +298,36 @@ testRows('a refund at Stripe', [
     update({ ...synced, refunded: 25 }, { refunded: 25 }),
   ],
   [
+    'cancels an unshipped order even if its amounts are already known',
+    createPaidOrder({ refunded: 25 }),
+    withRefunds(['succeeded', 2500]),
+    update({ ...synced, refunded: 25 }, cancel),
+  ],
+  [
+    "doesn't cancel an order twice",
+    createPaidOrder({ refunded: 25 }, { state: 'cancelled' }),
+    withRefunds(['succeeded', 2500]),
+    none,
+  ],
+  [
+    'names the person whose refund has succeeded',
+    createPaidOrder(),
+    withRefunds(['succeeded', 1000, { by: 'kim' }], ['pending', 500, { by: 'lee' }]),
+    update({ ...synced, refunded: 10, pendingRefunds: 5 }, { refunded: 10 }, 'kim'),
+  ],
+  [
+    "doesn't name that person for a later change",
+    createPaidOrder({ refunded: 10 }),
+    withRefunds(['succeeded', 1000, { by: 'kim' }], ['pending', 500]),
+    update({ ...synced, refunded: 10, pendingRefunds: 5 }),
+  ],
+  [
+    "raises the order's total if only its payment has the amount",
+    createPaidOrder({ refunded: 10 }, { refunded: 0 }),
+    withRefunds(['succeeded', 1000]),
+    update({ ...synced, refunded: 10 }, { refunded: 10 }),
+  ],
+  [
     'lowers the amounts if it fails',
     createPaidOrder({ refunded: 10 }),
     withRefunds(['failed', 1000]),
@@ -295,6 +352,42 @@ testRows('a refund at Stripe', [
     update({ ...synced, pendingRefunds: 10, failedRefundCount: 1 }),
   ],
   [
+    'is still owed in part after a smaller replacement',
+    createPaidOrder(),
+    withRefunds(['failed', 1000], ['succeeded', 400]),
+    update({ ...synced, refunded: 4, ...failed(10), failedRefundCount: 1 }, { refunded: 4 }),
+  ],
+  [
+    'is owed on top of a pending one if it fails',
+    createPaidOrder({ pendingRefunds: 3 }),
+    withRefunds(['pending', 300], ['failed', 1000]),
+    update({ ...synced, pendingRefunds: 3, ...failed(13), failedRefundCount: 1 }),
+  ],
+  [
+    'is owed on top of one in cash if it fails',
+    createPaidOrder({ refunded: 10, refundedOutside: 5 }, { refunded: 15 }),
+    withRefunds(['failed', 1000]),
+    update({ ...synced, refundedOutside: 5, ...failed(15), failedRefundCount: 1 }, { refunded: 5 }),
+  ],
+  [
+    "doesn't bring back a failure that the seller has dealt with if it fails late",
+    createPaidOrder({ refunded: 7, failedRefundCount: 1 }),
+    withRefunds(['failed', 200], ['succeeded', 500], ['failed', 1500]),
+    update({ ...synced, refunded: 5, ...failed(7), failedRefundCount: 2 }, { refunded: 5 }),
+  ],
+  [
+    'is owed if it fails along with a smaller one before the shop has seen it',
+    createPaidOrder({ refunded: 2 }),
+    withRefunds(['failed', 200], ['failed', 1000]),
+    update({ ...synced, ...failed(10), failedRefundCount: 2 }, { refunded: 0 }),
+  ],
+  [
+    "doesn't erase what staff paid back after it had failed",
+    createPaidOrder({ failedRefundCount: 1 }, { refunded: 10 }),
+    withRefunds(['failed', 1000]),
+    none,
+  ],
+  [
     "doesn't lower a total that staff recorded",
     createPaidOrder({}, { refunded: 12 }),
     withRefunds(['succeeded', 500]),
@@ -313,6 +406,12 @@ testRows('a requested refund', [
     createPaidOrder({ ...request, refunded: 4, pendingRefunds: 3 }),
     withRefunds(['succeeded', 400], ['pending', 300]),
     update({ ...synced, refunded: 4, pendingRefunds: 3, ...started(8) }, {}, 'kim'),
+  ],
+  [
+    'adds to what staff paid back in another way',
+    createPaidOrder(request, { refunded: 5 }),
+    paid,
+    update({ ...synced, refundedOutside: 5, ...started(10) }, {}, 'kim'),
   ],
   [
     'waits for fresh amounts',
@@ -418,6 +517,16 @@ testRows('an order from an older release, with only `data`', [
     update(legacyCharged),
   ],
   [
+    'is reported if Stripe charged another amount',
+    createOrder('placed', undefined, { data: legacyData }),
+    createSnapshot({ total: 2000 }),
+    update({
+      ...legacyCharged,
+      amount: 20,
+      mismatch: { message: 'Stripe charged 20 EUR, but the order total is 25 EUR.', since: now },
+    }),
+  ],
+  [
     "isn't refunded because it was canceled after its sale",
     createOrder('cancelled', undefined, { data: legacyData, paid: 5 }),
     paid,
@@ -428,6 +537,18 @@ testRows('an order from an older release, with only `data`', [
     createOrder('placed', charged, { refunded: 10 }),
     withRefunds(['failed', 1000]),
     update({ ...synced, ...failed(10), failedRefundCount: 1 }, { refunded: 0 }),
+  ],
+  [
+    'stops counting a refund that is still pending',
+    createOrder('placed', charged, { refunded: 10 }),
+    withRefunds(['pending', 1000]),
+    update({ ...synced, pendingRefunds: 10 }, { refunded: 0 }),
+  ],
+  [
+    'keeps a higher total that staff recorded',
+    createOrder('placed', charged, { refunded: 12 }),
+    withRefunds(['succeeded', 500]),
+    update({ ...synced, refunded: 5 }),
   ],
   [
     'loses a dispute that has closed',
