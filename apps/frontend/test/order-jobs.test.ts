@@ -1,3 +1,4 @@
+import { dayMs } from '@bazaar/contract'
 import t from 'tap'
 import { FakeClock } from '../../../packages/contract/test/fake-clock.ts'
 import { CatchUp } from '../src/store/payments/catch-up.ts'
@@ -38,7 +39,12 @@ function setUpJobs(payments: (object | undefined)[], isTest = false) {
     await jobs.runOnce(orders as never)
     return steps.splice(0)
   }
-  return { steps, orders, settler: deps.settler, testOrders, runAfter }
+  const applyUpdates = () =>
+    Object.assign(deps.settler, {
+      update: async (number: number, edit: (order: unknown) => object) =>
+        Object.assign(orders[number - 1] ?? {}, edit(orders[number - 1])),
+    })
+  return { steps, orders, allowance: deps.allowance, testOrders, runAfter, applyUpdates }
 }
 
 t.test('a reservation that never got a session is canceled after five minutes', async t => {
@@ -62,11 +68,70 @@ t.test('overdue sessions and waiting refunds are settled, with a growing delay b
   t.strictSame(await runAfter(2000), [])
 })
 
+t.test('a stuck refund is retried every ten minutes, or every six hours while reads are scarce', async t => {
+  for (const [hasSpareReads, pauseMs] of [
+    [true, 600_000],
+    [false, 21_600_000],
+  ] as const) {
+    const { allowance, runAfter } = setUpJobs([{ refundRequest: {} }])
+    allowance.hasSpareReads = hasSpareReads
+    for (let attempt = 0; attempt < 16; attempt++) await runAfter(dayMs)
+    t.strictSame([await runAfter(pauseMs - 1), await runAfter(1)], [[], ['settle 1']])
+  }
+})
+
+t.test("an order that has changed doesn't wait for its next attempt", async t => {
+  const { orders, runAfter } = setUpJobs([{ refundRequest: {} }, { refundRequest: {} }])
+  await runAfter(0)
+  orders[1].index++
+  t.strictSame(await runAfter(0), ['settle 2'])
+})
+
+t.test("an older release's cart gets the whole time to pay, and its dispute is read again", async t => {
+  const { runAfter } = setUpJobs([{ status: 'open' }])
+  t.strictSame([await runAfter(899_999), await runAfter(1)], [[], ['settle 1']])
+
+  const disputes = setUpJobs([{ dispute: {} }, { dispute: {}, amount: 25 }])
+  t.strictSame(await disputes.runAfter(0), ['settle 1'])
+})
+
+t.test("the alert about a late payment ends after seven days, but one about an order to ship doesn't", async t => {
+  const mismatch = { message: 'Check it.', since: dayMs }
+  const { orders, runAfter, applyUpdates } = setUpJobs([{ mismatch }, { mismatch }])
+  Object.assign(orders[0], { state: 'cancelled', paid: 0 })
+  Object.assign(orders[1], { state: 'placed', paid: 1 })
+  const paid = { isTest: false, status: 'paid' }
+  applyUpdates()
+
+  await runAfter(8 * dayMs)
+  t.strictSame(orders[0].payment, { ...paid, mismatch })
+
+  await runAfter(1)
+  t.strictSame(orders[0].payment, { ...paid, mismatch: undefined })
+  t.strictSame(orders[1].payment, { ...paid, mismatch })
+})
+
+t.test(
+  'a cart keeps its hour to pay after the seller has shortened the time, even if clocks differ a little',
+  async t => {
+    const { orders, runAfter, applyUpdates } = setUpJobs(
+      [3_660_000, 3_660_001].map(deadline => ({ status: 'open', deadline })),
+    )
+    applyUpdates()
+    await runAfter(0)
+    t.strictSame(
+      orders.map(({ payment }) => payment.deadline),
+      [3_660_000, 900_000],
+    )
+  },
+)
+
 t.test("after a change of mode, unpaid test orders are voided, but live ones aren't", async t => {
   t.strictSame(await setUpJobs([{ isTest: true, status: 'open' }, { isTest: true }]).runAfter(0), [
     'erase 1',
     'update 1',
   ])
+  t.strictSame(await setUpJobs([{ isTest: true, status: 'processing' }]).runAfter(0), ['erase 1', 'update 1'])
   t.strictSame(await setUpJobs([{ status: 'open' }], true).runAfter(0), [])
 })
 
@@ -95,16 +160,13 @@ t.test("a store that was already live voids its test orders only with the owner'
 
 t.test('what a clock that was ahead has dated keeps no items reserved, and a pending debit is left alone', async t => {
   const deadline = 3 * 3_600_000
-  const { orders, settler, runAfter } = setUpJobs([
+  const { orders, runAfter, applyUpdates } = setUpJobs([
     undefined,
     { status: 'open', deadline },
     { status: 'processing', deadline },
   ])
   for (const order of orders) order.created = deadline - 900_000
-  Object.assign(settler, {
-    update: async (number: number, edit: (order: unknown) => object) =>
-      Object.assign(orders[number - 1] ?? {}, edit(orders[number - 1])),
-  })
+  applyUpdates()
 
   t.strictSame(await runAfter(0), [], 'a server with another clock may be opening the session right now')
   t.strictSame([await runAfter(300_000), await runAfter(1)], [[], ['cancel 1']])
