@@ -1,64 +1,12 @@
-import { type Alert, BazaarError, type CheckoutResponse } from '@bazaar/contract'
+import type { CheckoutResponse } from '@bazaar/contract'
 import t from 'tap'
-import type { PaymentSystem } from '../../apps/frontend/src/store/checkout/payment-system.ts'
+import { CatchUp } from '../../apps/frontend/src/store/payments/catch-up.ts'
+import { FakeClock } from '../../packages/contract/test/fake-clock.ts'
 import { assertShape } from '../support/assert-shape.ts'
 import { refusal } from '../support/mocks/stripe-api/errors.ts'
 import type { Session } from '../support/mocks/stripe-api/types.ts'
-import { dayMs, minuteMs } from '../support/payment-simulation/durations.ts'
-import { Server } from '../support/payment-simulation/server.ts'
-import { type Backup, ShopState } from '../support/payment-simulation/shop-state.ts'
-import { World } from '../support/payment-simulation/world.ts'
-
-// Single cases in the payment simulation's world, with one server whose periodic work runs only when a test says so.
-
-const home = 'http://127.0.0.1/merch/?from=tour'
-
-/** A shop with seven mugs. Each cart has two, so a fourth cart doesn't fit. */
-async function openShop() {
-  const world = new World(1, 0, 'coarse')
-  const { mock } = world.stripe
-  mock.rule = null
-  await world.shop.seed()
-  await world.shop.deliver('mug', 7)
-
-  const restart = () => {
-    world.jobRunner?.kill()
-    world.servers = [new Server(world)]
-  }
-  const send = async <Result>(request: (payments: PaymentSystem) => Promise<Result>) => {
-    const response = world.request(request)
-    await world.clock.advance(25_000)
-    return response
-  }
-  const tick = () => send(async () => world.jobRunner?.tick())
-
-  const tryCheckout = (key: string, instead?: string) => {
-    const cart = { lines: [{ name: 'mug', quantity: 2 }], delivery: 'Mail', instead }
-    const buyer = { home, clientAddress: '', network: '', language: 'en' as const }
-    return send(({ checkout }) => checkout.begin({ key, ...cart, ...buyer }))
-  }
-  const checkOut = async (key: string, instead?: string) => {
-    const response = await tryCheckout(key, instead)
-    if (response instanceof BazaarError) throw response
-    return response as CheckoutResponse
-  }
-  const buy = async (key: string) => {
-    const checkout = await checkOut(key)
-    mock.pay(checkout.page)
-    await send(({ buyerOrders }) => buyerOrders.find(checkout.page))
-    return checkout
-  }
-
-  const goBackTo = async (snapshot: Backup) => {
-    world.shop = new ShopState(world.shopNow)
-    await world.shop.restore(snapshot, { leavesMark: false })
-    restart()
-  }
-  const listAlerts = async () => (await send(payments => payments.listOrderAlerts())) as Alert[]
-
-  restart()
-  return { world, mock, restart, send, tick, tryCheckout, checkOut, buy, goBackTo, listAlerts }
-}
+import { dayMs, hourMs, minuteMs } from '../support/payment-simulation/durations.ts'
+import { home, openShop } from '../support/payment-simulation/open-shop.ts'
 
 t.test('an ordinary start takes two reads, and leaves open checkouts alone', async t => {
   const { mock, restart, buy, checkOut } = await openShop()
@@ -227,3 +175,260 @@ for (const state of ['off', 'asleep']) {
     t.equal(world.shop.getStock('mug'), 7)
   })
 }
+
+t.test("a lost cart can't be paid, its number isn't issued again, and another shop's cart stays open", async t => {
+  const { mock, checkOut, openUnloggedSession } = await openShop()
+  const pages = [
+    await openUnloggedSession({ order: '2500' }),
+    await openUnloggedSession({ order: '7' }),
+    await openUnloggedSession({ order: '9000', shop: 'another-shop' }),
+  ]
+
+  t.equal((await checkOut('next')).number, 3501)
+  t.strictSame(
+    pages.map(page => mock.get<Session>(page).status),
+    ['expired', 'expired', 'open'],
+  )
+})
+
+t.test('a lost cart whose order number was edited in Stripe keeps nobody from buying', async t => {
+  const { mock, checkOut, openUnloggedSession } = await openShop()
+  for (const order of [undefined, 'No. 12', '12 (gift)', '1234567890123']) await openUnloggedSession({ order })
+
+  t.equal((await checkOut('next')).number, 1)
+  t.strictSame(
+    mock.all('checkout.session').map(({ status }) => status),
+    ['open', 'expired', 'expired', 'expired', 'expired'],
+  )
+})
+
+/** A cart as a crash leaves it: two mugs are reserved, and it has no session. */
+const unopenedCart = {
+  key: 'crashed',
+  lines: [{ name: 'mug', quantity: 2 }],
+  extras: [],
+  hasLimitedProduct: false,
+  needsShipping: true,
+}
+
+t.test('a cart gets its unlogged session with the way of delivery', async t => {
+  for (const [delivery, expected] of [
+    ['Pickup', { title: 'Pickup', isPickup: true }],
+    ['', undefined],
+  ]) {
+    const { world, send, catchUp, openUnloggedSession } = await openShop()
+    await send(({ orders }) => orders.reserve(unopenedCart))
+    const sessionId = await openUnloggedSession({ delivery })
+
+    await catchUp()
+    assertShape(t, world.shop.listOrders('all'), [{ state: 'held', payment: { sessionId, delivery: expected } }])
+  }
+})
+
+t.test("an unlogged session can't be paid if its cart was canceled, or has another session", async t => {
+  const { world, mock, send, checkOut, catchUp, openUnloggedSession } = await openShop()
+  const { page } = await checkOut('cart')
+  await send(({ orders }) => orders.reserve(unopenedCart))
+  await world.shop.submit({ type: 'change', key: 'staff', number: 2, change: { state: 'cancelled' } })
+  const unlogged = [await openUnloggedSession({ order: '1' }), await openUnloggedSession({ order: '2' })]
+
+  await catchUp()
+  t.strictSame(
+    [page, ...unlogged].map(id => mock.get<Session>(id).status),
+    ['open', 'expired', 'expired'],
+  )
+  assertShape(t, world.shop.listOrders('active'), [{ number: 1, payment: { sessionId: page } }])
+})
+
+t.test('a cart without a session keeps its items, unless a lost payment may need them', async t => {
+  const { world, mock, send, catchUp, openUnloggedSession } = await openShop()
+  await send(({ orders }) => orders.reserve({ ...unopenedCart, lines: [{ name: 'mug', quantity: 7 }] }))
+  t.strictSame([await catchUp(), world.shop.getStock('mug')], [0, 0])
+
+  mock.pay(await openUnloggedSession({ order: '2' }))
+  t.strictSame([await catchUp(), world.shop.getStock('mug')], [1, 5])
+})
+
+t.test('a lost order gets the items of one that was refunded, and open carts keep theirs', async t => {
+  const { world, mock, buy, checkOut, restart, catchUp, openUnloggedSession } = await openShop()
+  const { page } = await buy('refunded')
+  await checkOut('second')
+  await checkOut('third')
+  mock.refund(page)
+  mock.pay(await openUnloggedSession({ order: '4' }))
+
+  restart()
+  t.equal(await catchUp(), 1)
+  t.strictSame(
+    world.shop.listOrders('all').map(({ state }) => state),
+    ['cancelled', 'held', 'held', 'placed'],
+  )
+})
+
+t.test('a bank debit is read at a start only once it is overdue, when Stripe has dropped its event', async t => {
+  const { world, mock, checkOut, catchUp, listReadSessions } = await openShop()
+  const { page, number } = await checkOut('debit')
+  mock.pay(page, { delayed: true })
+  t.strictSame(await listReadSessions(catchUp), [page], 'the cart is no longer open')
+  t.strictSame(await listReadSessions(catchUp), [])
+
+  mock.finishDebit(page)
+  await world.clock.advance(31 * dayMs)
+  await catchUp()
+  t.equal(world.shop.ledger.readOrder(number)?.state, 'placed')
+})
+
+/** A catch-up without orders, whose Stripe account has the completed `sessions`, newest first. */
+function setUpCatchUp(sessions: { id: string; createdAt: number }[] = []) {
+  const clock = new FakeClock()
+  const state = { isDown: false, response: Promise.resolve(), attemptTimes: [] as number[], rebuilt: [] as string[] }
+  const stripe = {
+    async *listUnexpandedSessions(status: string) {
+      if (status === 'complete') return yield* sessions.map(session => ({ ...session, metadata: {} }))
+
+      state.attemptTimes.push(clock.now())
+      await state.response
+      if (state.isDown) throw new Error('Stripe is down')
+    },
+  }
+  const deps = {
+    account: { stripe, isPaused: false },
+    positions: { isLoaded: true },
+    allowance: { hasSpareReads: true },
+    orders: { listActive: () => [], findByStripeId: async (id: string) => (id === 'logged' ? {} : null) },
+    rebuilder: {
+      lostSessionIds: ['reported'],
+      expectsOrder: ({ id }: { id: string }) => id !== 'foreign',
+      rebuild: async (id: string) => state.rebuilt.push(id),
+    },
+    feed: { drain() {} },
+    testOrders: { voidIfDue() {} },
+    getAuditStart: () => 10 * dayMs,
+    clock,
+    wallClock: () => Date.UTC(2027, 0, 1) + clock.now(),
+    warn() {},
+  }
+
+  return { ...deps, state, catchUp: new CatchUp(deps as never) }
+}
+
+t.test('how far back the search for lost payments goes', async t => {
+  const recent = 20 * dayMs
+  const old = dayMs
+  const at = (createdAt: number, id: string, count = 1) => Array.from({ length: count }, () => ({ id, createdAt }))
+  const rows: [title: string, sessions: ReturnType<typeof at>[], rebuilt: string[]][] = [
+    [
+      'a minute past the newest logged payment',
+      [at(recent, 'logged'), at(recent - 30_000, 'logged'), at(recent - 60_000, 'a'), at(recent - 60_001, 'b')],
+      ['a'],
+    ],
+    ['not past a payment that already has an alert', [at(recent, 'reported'), at(recent - hourMs, 'a')], []],
+    ["past any number of other shops' recent payments", [at(10 * dayMs, 'foreign', 150), at(old, 'a')], ['a']],
+    [
+      'past 99 of their old ones in a row',
+      [at(old, 'foreign', 99), at(old, 'a'), at(old, 'foreign', 99), at(old, 'b')],
+      ['b', 'a'],
+    ],
+    ['not past 100 of those', [at(old, 'foreign', 100), at(old, 'a')], []],
+  ]
+
+  for (const [title, sessions, rebuilt] of rows) {
+    const { catchUp, state } = setUpCatchUp(sessions.flat())
+    await catchUp.run()
+    t.strictSame(state.rebuilt, rebuilt, title)
+  }
+})
+
+t.test(
+  'failed attempts are repeated less and less often, and rarely if reads are scarce and no buyer waits',
+  async t => {
+    const rows: [hasSpareReads: boolean, isUrgent: boolean, seconds: number[]][] = [
+      [true, false, [0, 1, 3, 7, 15, 25, 35]],
+      [false, true, [0, 1, 3, 7, 15, 25, 35]],
+      [false, false, [0, 1, 3, 7, 15, 31]],
+    ]
+
+    for (const [hasSpareReads, isUrgent, seconds] of rows) {
+      const { catchUp, state, allowance, clock } = setUpCatchUp()
+      state.isDown = true
+      allowance.hasSpareReads = hasSpareReads
+      while (clock.now() < 40_000) {
+        await (isUrgent ? catchUp.runIfDue({ isUrgent }) : catchUp.runIfDue())
+        await clock.advance(1000)
+      }
+      t.strictSame(
+        state.attemptTimes.map(ms => ms / 1000),
+        seconds,
+      )
+    }
+  },
+)
+
+t.test('a new API key is tried at once, and no more after it has worked', async t => {
+  const { catchUp, state, account } = setUpCatchUp()
+  state.isDown = true
+  await catchUp.runIfDue()
+
+  state.isDown = false
+  account.stripe = { ...account.stripe }
+  await catchUp.runIfDue()
+  await catchUp.runIfDue()
+  t.strictSame([catchUp.isDone, state.attemptTimes], [true, [0, 0]])
+})
+
+t.test('a buyer waits for 20 seconds, during which Stripe is asked even if reads are scarce', async t => {
+  const { catchUp, state, allowance, clock } = setUpCatchUp()
+  state.isDown = true
+  allowance.hasSpareReads = false
+  const buyers = Promise.all([catchUp.waitUntilDone(), catchUp.waitUntilDone()])
+  const outcome = buyers.then(results => [results, clock.now()])
+  await clock.advance(24_000)
+  t.strictSame(await outcome, [[false, false], 20_000])
+
+  state.isDown = false
+  const nextBuyer = catchUp.waitUntilDone().then(result => [result, clock.now()])
+  await clock.advance(20_000)
+  t.strictSame(await nextBuyer, [true, 25_100])
+  t.strictSame(state.attemptTimes, [0, 1000, 3000, 7000, 15_000, 25_000])
+})
+
+t.test('the alert comes after 20 seconds without checkout, counted anew for each API key', async t => {
+  const { catchUp, state, account, clock } = setUpCatchUp()
+  await catchUp.runIfDue()
+  await clock.advance(hourMs)
+
+  state.response = new Promise(() => {})
+  account.stripe = { ...account.stripe }
+  void catchUp.runIfDue()
+  await clock.advance(19_999)
+  t.strictSame(catchUp.alerts, [])
+  await clock.advance(1)
+  assertShape(t, catchUp.alerts, [{ cause: 'catching-up', since: '2027-01-01T01:00:00.000Z' }])
+})
+
+t.test('a paused shop leaves Stripe alone, and has no alert about catching up', async t => {
+  const { catchUp, state, account, clock } = setUpCatchUp()
+  account.isPaused = true
+  await catchUp.runIfDue()
+  await clock.advance(hourMs)
+  await catchUp.runIfDue()
+  t.strictSame([catchUp.alerts, state.attemptTimes], [[], []])
+
+  account.isPaused = false
+  await catchUp.runIfDue()
+  t.equal(catchUp.isDone, true, 'checkout opens as soon as the owner has confirmed')
+})
+
+t.test("a server that hasn't reached the order log rebuilds nothing, and has no alert", async t => {
+  const { catchUp, state, positions, clock } = setUpCatchUp([{ id: 'archived', createdAt: dayMs }])
+  positions.isLoaded = false
+  await catchUp.runIfDue()
+  await clock.advance(hourMs)
+
+  await t.rejects(catchUp.run(), { reason: 'NO_QUORUM' })
+  t.strictSame([catchUp.alerts, state.rebuilt], [[], []])
+})
+
+t.test('a shop without an API key has not caught up', async t => {
+  t.equal(new CatchUp({ account: { stripe: null } } as never).isDone, false)
+})
