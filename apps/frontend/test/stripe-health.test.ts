@@ -72,3 +72,55 @@ t.test('a new API key ends all problems', async t => {
   await health.reset()
   t.strictSame([health.isDown, otherServer.alerts], [false, []])
 })
+
+t.test('what the seller is told about each failure, and whether buyers are turned away', async t => {
+  const rows: [status: number | null, isDown: boolean, alerts: object[]][] = [
+    [null, true, [{ cause: 'outage', message: /^Stripe isn't responding: No\. Check the server's internet/ }]],
+    [401, true, [{ cause: 'key-rejected', message: /^Stripe rejects your API key/ }]],
+    [403, false, [{ cause: 'permission', subject: 'Events: Read' }]],
+    [404, false, []],
+    [429, false, []],
+    [503, false, [{ cause: 'outage', message: /^Stripe isn't responding \(Stripe says: No\)\. Check/ }]],
+  ]
+
+  for (const [status, isDown, alerts] of rows) {
+    const { health } = setUp()
+    health.observeResponse('Events: Read', new StripeError(status, '', 'No'))
+    assertShape(t, health, { isDown, alerts }, `status ${status}`)
+  }
+})
+
+t.test('buyers are let in again as soon as Stripe responds, or the clock is set back', async t => {
+  const { clock, health } = setUp()
+  t.strictSame([health.isDown, health.isUnreachable], [false, false])
+
+  clock.now = 60_000
+  health.observeResponse('Events: Read', new StripeError(null, '', 'timeout'))
+  const isDownAt = (now: number) => {
+    clock.now = now
+    return health.isDown
+  }
+  t.strictSame([59_999, 69_999].map(isDownAt), [false, true])
+
+  health.observeResponse('Events: Read', null)
+  t.strictSame([health.isDown, health.isUnreachable], [false, false])
+})
+
+t.test('a problem that begins while an earlier state is being saved still gets its alert', async t => {
+  const { health, otherServer } = setUp()
+  health.observeResponse('Events: Read', new StripeError(503, '', 'Oops.'))
+  const saving = health.save()
+  health.observeResponse('Events: Read', new StripeError(401, '', 'Invalid API key.'))
+  await saving
+
+  await health.save()
+  assertShape(t, otherServer.alerts, [{ cause: 'key-rejected' }])
+})
+
+t.test("a new API key also ends the problems that weren't saved yet", async t => {
+  const { health } = setUp()
+  health.observeResponse('Events: Read', new StripeError(401, '', 'Invalid API key.'))
+
+  await health.reset()
+  t.strictSame(health.alerts, [])
+})

@@ -5,6 +5,7 @@ import { SessionCache } from '../src/store/checkout/session-cache.ts'
 import { settleConcurrently } from '../src/store/payments/concurrency.ts'
 import { getPollIntervalMs } from '../src/store/payments/event-feed.ts'
 import { ReadAllowance } from '../src/store/payments/read-allowance.ts'
+import { StripeCheckSchedule } from '../src/store/payments/stripe-check.ts'
 import { toCheckoutSession, toDispute, toRefund } from '../src/store/stripe/convert.ts'
 import { StripeGateway } from '../src/store/stripe/gateway.ts'
 import { StripeRateLimiter } from '../src/store/stripe/rate-limiter.ts'
@@ -45,6 +46,16 @@ t.test('spare reads, as another server sees them', async t => {
       false,
     ],
     ['after 30 days', [[30, 9000, 0]], true],
+    ['counted by a server whose clock is a day ahead', [[-1, 5000, 0]], false],
+    ['counted by a clock that was far ahead', [[-2, 5000, 0]], true],
+    [
+      'saved by two servers on one day',
+      [
+        [0, 2500, 0],
+        [0, 2500, 0],
+      ],
+      false,
+    ],
     ['below half of 500 per sale', [[0, 9999, 40]], true],
     ['at half of 500 per sale', [[0, 10_000, 40]], false],
     [
@@ -103,6 +114,28 @@ t.test('reads are saved 25 at a time', async t => {
     if (records.index > index) savedAfter.push(readCount)
   }
   t.strictSame(savedAfter, [25, 50])
+})
+
+t.test('a sale that is saved earns its reads only once', async t => {
+  const allowance = new ReadAllowance(new FakeRecords(), () => 0)
+  for (let sale = 0; sale < 40; sale++) allowance.countSale()
+  await allowance.saveIfDue()
+
+  for (let read = 1; read < 10_000; read++) allowance.observeResponse('Events: Read', null)
+  t.equal(allowance.hasSpareReads, true)
+  allowance.observeResponse('Events: Read', null)
+  t.equal(allowance.hasSpareReads, false)
+})
+
+t.test('looking at the alerts tests the API key after a minute away, at most 24 times within a day', async t => {
+  const schedule = new StripeCheckSchedule()
+  const look = (ms: number) => schedule.observeRequest(100 * dayMs + ms)
+  t.strictSame([0, 59_999, 119_998, 179_998].map(look), [true, false, false, true])
+
+  const visits = Array.from({ length: 30 }, (_, index) => (10 + index) * minuteMs)
+  t.equal(visits.filter(look).length, 22)
+  t.strictSame([dayMs - minuteMs, dayMs, dayMs + minuteMs].map(look), [false, true, false])
+  t.equal(look(-10 * dayMs), true, 'the clock was set back')
 })
 
 t.test(
