@@ -7,12 +7,12 @@ import { type RefundRequest, Refunds } from '../src/store/payments/refunds.ts'
 const now = Date.UTC(2027, 0, 1)
 
 /** Each member overrides a default. `settled` is what the settler changes in the payment afterward. */
-type Scenario = Partial<RefundRequest & Record<'order' | 'payment' | 'account' | 'settled' | 'orders', object>>
+type Scenario = Partial<RefundRequest & Record<'order' | 'payment' | 'account' | 'settled' | 'orders' | 'deps', object>>
 
 type OnError = (error: Error) => void
 
-/** Requests a refund of an order for which 20 were paid. Returns what was written, and the error's reason. */
-async function refund({ order, payment, account, settled, orders, ...request }: Scenario, onError?: OnError) {
+/** Requests a refund of an order for which 20 were paid. `result` gets what was written, and the error's reason. */
+function startRefund({ order, payment, account, settled, orders, deps, ...request }: Scenario, onError?: OnError) {
   const clock = new FakeClock()
   const current = {
     number: 7,
@@ -38,6 +38,7 @@ async function refund({ order, payment, account, settled, orders, ...request }: 
     isJobRunner: () => false,
     wallClock: () => now,
     clock,
+    ...deps,
   } as never)
 
   const finished = refunds
@@ -46,6 +47,11 @@ async function refund({ order, payment, account, settled, orders, ...request }: 
       result.reason = error.reason ?? error.message
       onError?.(error)
     })
+  return { clock, finished, result }
+}
+
+async function refund(scenario: Scenario, onError?: OnError) {
+  const { clock, finished, result } = startRefund(scenario, onError)
   await clock.advance(20_000)
   await finished
   return result
@@ -56,6 +62,11 @@ t.test("a refund that isn't allowed is rejected before anything is written", asy
     'a cent more than was paid': [{ total: 20.01 }, 'INVALID'],
     "more than an older order's total": [{ total: 22.01, payment: { amount: undefined } }, 'INVALID'],
     unpaid: [{ payment: { status: 'processing' } }, 'ORDER_NOT_FOUND'],
+    'paid and refunded outside Stripe': [
+      { total: 5, order: { refunded: 5 }, payment: { status: 'paidOutside' } },
+      'ORDER_NOT_FOUND',
+    ],
+    'an unknown order': [{ deps: { settler: { update: async () => null } } }, 'ORDER_NOT_FOUND'],
     voided: [{ payment: { isVoid: true } }, 'WRONG_STATE'],
     'paid in the other mode': [{ payment: { isTest: true } }, 'WRONG_STATE'],
     disputed: [{ payment: { dispute: {} } }, 'WRONG_STATE'],
@@ -65,6 +76,14 @@ t.test("a refund that isn't allowed is rejected before anything is written", asy
     'without an API key': [{ account: { stripe: null } }, 'STORE_CLOSED'],
   }
   for (const [name, [scenario, reason]] of Object.entries(cases)) t.strictSame(await refund(scenario), { reason }, name)
+})
+
+t.test("a refund that is rejected for a dispute gives the order's state", async t => {
+  const details: unknown[] = []
+  for (const payment of [{ dispute: {} }, { chargedBack: 20 }]) {
+    await refund({ payment }, error => details.push((error as BazaarError).details))
+  }
+  t.strictSame(details, [{ state: 'placed' }, { state: 'placed' }])
 })
 
 t.test('a total means its cent, but identifies a retry as it was sent, as in older releases', async t => {
@@ -121,6 +140,10 @@ t.test('release drops a stale attempt, but never one that Stripe may still carry
   t.strictSame([stale.reason, stale.update?.payment.refundAttempt], [undefined, undefined])
   const recent = await refund({ release: true, payment: { refundAttempt: { since: now } } })
   t.strictSame(recent.update?.payment.refundAttempt, { since: now })
+
+  const paidSince = await refund({ release: true, payment: { refunded: 20, refundAttempt: { since: 0 } } })
+  t.hasStrict(paidSince.update, { payment: { refunded: 20 } }, 'the customer may have been refunded since')
+  t.equal(paidSince.update?.payment.refundAttempt, undefined)
 })
 
 t.test("a refund isn't reported as done unless Stripe has made it", async t => {
@@ -141,6 +164,30 @@ t.test('a repeated refund that was paid succeeds and changes nothing, whatever h
 
   t.strictSame(await refund({ total: 8, payment: paid, account: { stripe: null } }), { update: null })
   t.ok((await refund({ total: 8, payment: paid, cancel: true })).update?.change, 'a new cancellation still applies')
+  t.strictSame(await refund({ total: 8, payment: paid, cancel: true, order: { state: 'cancelled' } }), { update: null })
+})
+
+t.test(
+  'the response comes as soon as the refund is paid, and after 20 seconds or a shutdown at the latest',
+  async t => {
+    const underway = { refundAttempt: {} }
+    const cases: Record<string, [Scenario, waitedMs: number]> = {
+      paid: [{ settled: { refunded: 20 } }, 200],
+      unconfirmed: [{ settled: underway }, 20_000],
+      'during a shutdown': [{ settled: underway, deps: { shutdownDeadline: AbortSignal.abort() } }, 200],
+      'a retry, while a larger refund hangs': [{ total: 5, payment: { refunded: 5 }, settled: underway }, 0],
+    }
+    for (const [name, [scenario, waitedMs]] of Object.entries(cases)) {
+      const { clock, finished } = startRefund(scenario)
+      const [respondedAt] = await Promise.all([finished.then(() => clock.now()), clock.advance(21_000)])
+      t.equal(respondedAt, waitedMs, name)
+    }
+  },
+)
+
+t.test('a retry gets the order as it is now', async t => {
+  const { finished } = startRefund({ total: 5, payment: { refunded: 5 }, settled: { refunded: 8 } })
+  t.hasStrict(await finished, { payment: { refunded: 8 } })
 })
 
 t.test('a refund succeeds if it is paid while a larger one fails or hangs', async t => {
