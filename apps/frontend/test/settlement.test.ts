@@ -588,3 +588,72 @@ t.test('an alert lasts as long as its cause', async t => {
       kinds,
     )
 })
+
+/** The order's alerts, without their messages. */
+function listAlerts(order: StoreOrder, checkedAt?: number) {
+  return asJson(getOrderAlerts(order, now, checkedAt).map(({ message: _, ...alert }) => alert))
+}
+
+const today = '2027-01-01T00:00:00.000Z'
+
+t.test('a withdrawal tells the seller how much to refund, and by when', async t => {
+  const withdrawnAt = '2026-12-30T00:00:00.000Z'
+  const alert = { kind: 'withdrawal', order: 1, since: withdrawnAt, deadline: '2027-01-13T00:00:00.000Z' }
+  const unshipped = { ...alert, cause: 'unshipped', amount: 25 }
+  const rows: [title: string, StoreOrder, object[]][] = [
+    ['before shipping', createPaidOrder({ withdrawnAt }), [unshipped]],
+    [
+      'after shipping and a refund',
+      createPaidOrder({ withdrawnAt, refunded: 5 }, { packed: true }),
+      [{ ...alert, cause: 'shipped', amount: 20 }],
+    ],
+    [
+      'from some items',
+      createPaidOrder({ withdrawnAt, withdrawals: [{ at: withdrawnAt, isPartial: true }] }),
+      [{ ...alert, cause: 'partial' }],
+    ],
+    ['paid outside Stripe', createOrder('placed', { ...open, status: 'paidOutside', withdrawnAt }), [unshipped]],
+    ['during a debit', createOrder('held', { ...processing, withdrawnAt }), []],
+    [
+      'with any text as its date',
+      createPaidOrder({ withdrawnAt: 'by phone' }),
+      [{ ...unshipped, since: today, deadline: '2027-01-15T00:00:00.000Z' }],
+    ],
+  ]
+  for (const [title, order, alerts] of rows) t.strictSame(listAlerts(order), alerts, title)
+})
+
+t.test("a dispute tells the seller the amount and the deadline, and not to ship what hasn't shipped", async t => {
+  const alert = { kind: 'dispute', order: 1, since: today, detail: 'fraudulent' }
+  const problem = 'The customer disputed the payment for order 1 (fraudulent).'
+
+  const legacy = createPaidOrder({ dispute: { reason: 'fraudulent', since: 0 } })
+  t.strictSame(asJson(getOrderAlerts(legacy, now)), [
+    { ...alert, amount: 25, message: `${problem} Follow up in Stripe, and don't ship the order.` },
+  ])
+
+  const dispute = { reason: 'fraudulent', since: now, amount: 10, respondBy: now + 48 * hourMs }
+  const deadline = '2027-01-03T00:00:00.000Z'
+  t.strictSame(getOrderAlerts(createPaidOrder({ dispute }, { packed: true }), now), [
+    { ...alert, amount: 10, deadline, message: `${problem} Respond in Stripe by 2027-01-03.` },
+  ])
+})
+
+t.test('the alerts about refunds and payments name their cause', async t => {
+  const mismatch = { message: 'Check it.', since: now }
+  const rows: [StoreOrder, object][] = [
+    [createPaidOrder({ ...failed(10), refunded: 4 }), { cause: 'failed', amount: 6, detail: 'declined' }],
+    [createPaidOrder({ refundAttempt: { ...attempt, since: 1 } }), { cause: 'unconfirmed', amount: 10 }],
+    [createPaidOrder({ mismatch }), { cause: 'check-order', message: 'Order 1: Check it.' }],
+    [createOrder('cancelled', { ...synced, mismatch }), { cause: 'late-payment' }],
+  ]
+  for (const [order, alert] of rows) t.hasStrict(getOrderAlerts(order, now), [alert])
+})
+
+t.test('a reservation that is overdue has an alert, once the shop has asked Stripe about it', async t => {
+  const overdue = createOrder('held', processing, { until: now })
+  t.strictSame(listAlerts(overdue), [{ kind: 'payment-mismatch', order: 1, since: today, cause: 'reserved-too-long' }])
+  t.strictSame(listAlerts(overdue, now - 1), [])
+  t.strictSame(listAlerts({ ...overdue, until: now + 1 }, now + 1), [])
+  t.strictSame(listAlerts(createPaidOrder({}, { until: now })), [], 'a paid order reserves nothing')
+})
