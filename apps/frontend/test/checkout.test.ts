@@ -1,6 +1,7 @@
 import { BazaarError, type Command, storeKeyPrefix } from '@bazaar/contract'
 import t from 'tap'
 import { FakeClock } from '../../../packages/contract/test/fake-clock.ts'
+import { asJson } from '../../../test/support/as-json.ts'
 import { PublicUrl } from '../src/http/public-url.ts'
 import { BuyerOrders } from '../src/store/checkout/buyer-orders.ts'
 import { Checkout, type CheckoutRequest } from '../src/store/checkout/checkout.ts'
@@ -126,6 +127,13 @@ t.test(
     }
   },
 )
+
+t.test("a cart without shipping or limits has no adjustments and no customer, and isn't to be shipped", async t => {
+  const { deps, commands } = setUpCheckout()
+  const lines = [{ name: 'Tux', quantity: 2 }]
+  await deps.orders.reserve({ key, lines, extras: [], hasLimitedProduct: false, needsShipping: false })
+  t.strictSame(asJson(commands), [{ type: 'order', key: 'store a-key-of-sixteen', lines, hold: 90_000 }])
+})
 
 t.test("nothing is reserved for a cart that can't be sold", async t => {
   const cases: Record<string, [Overrides, reason: string]> = {
