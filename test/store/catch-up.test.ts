@@ -193,12 +193,12 @@ t.test("a lost cart can't be paid, its number isn't issued again, and another sh
 
 t.test('a lost cart whose order number was edited in Stripe keeps nobody from buying', async t => {
   const { mock, checkOut, openUnloggedSession } = await openShop()
-  for (const order of [undefined, 'No. 12', '12 (gift)', '1234567890123']) await openUnloggedSession({ order })
+  for (const order of [undefined, 'No. 12', '12 (gift)', '1234567890123', '7']) await openUnloggedSession({ order })
 
-  t.equal((await checkOut('next')).number, 1)
+  t.equal((await checkOut('next')).number, 1101, 'only the intact number is skipped')
   t.strictSame(
     mock.all('checkout.session').map(({ status }) => status),
-    ['open', 'expired', 'expired', 'expired', 'expired'],
+    ['open', 'expired', 'expired', 'expired', 'expired', 'expired'],
   )
 })
 

@@ -1,4 +1,4 @@
-import { BazaarError, dayMs } from '@bazaar/contract'
+import { BazaarError, dayMs, recordPaths } from '@bazaar/contract'
 import t from 'tap'
 import { assertShape } from '../../../test/support/assert-shape.ts'
 import { openShop } from '../../../test/support/payment-simulation/open-shop.ts'
@@ -19,6 +19,7 @@ t.test("another shop's payments on the same Stripe account become no orders, and
 
   t.strictSame(await listReadSessions(reconcile), [])
   t.strictSame([world.shop.listOrders('all'), world.shop.getStock('mug'), listAccountAlerts()], [[], 7, []])
+  t.strictSame(world.warnings, [])
 })
 
 t.test('a rebuilt order has what the customer paid, and a warning that it may have shipped', async t => {
@@ -29,6 +30,7 @@ t.test('a rebuilt order has what the customer paid, and a warning that it may ha
   const { payment_intent: intentId } = mock.pay(sessionId, { discount: 1000 })
 
   t.equal(await catchUp(), 1)
+  t.ok(world.shop.records.get(recordPaths.hasRebuiltOrders), 'customers may now name an order by its old number')
   assertShape(t, world.shop.listOrders('all'), [
     {
       state: 'placed',
@@ -82,6 +84,39 @@ t.test('a lost bank debit reserves its items, and its discount is booked once, w
   mock.finishDebit(id)
   await reconcile()
   assertShape(t, world.shop.listOrders('all'), [{ state: 'placed', extras: [{ price: 4.9 }, { price: -2 }] }])
+})
+
+t.test("a test order is rebuilt too, and a large order's warning is cut short", async t => {
+  const { world, mock, catchUp, openUnloggedSession } = await openShop()
+  world.apiKey = 'sk_test_simulation'
+  mock.pay(await openUnloggedSession({}, { lines: [{ ...mugs, title: 'x'.repeat(5000) }] }))
+
+  await catchUp()
+  assertShape(t, world.shop.listOrders('all'), [{ payment: { isTest: true, mismatch: { message: /^.{4000}$/s } } }])
+})
+
+t.test("a refunded payment whose items are gone has no alert, and doesn't count as rebuilt", async t => {
+  const { mock, catchUp, openUnloggedSession, listAccountAlerts } = await openShop()
+  mock.refund(mock.pay(await openUnloggedSession({}, { lines: [vase] })).id)
+
+  t.strictSame([await catchUp(), listAccountAlerts()], [0, []])
+})
+
+t.test("a lost live payment's alert stays, and a test payment's ends, when the store changes its mode", async t => {
+  for (const [before, after, alertCount] of [
+    ['sk_live_simulation', 'sk_test_simulation', 1],
+    ['sk_test_simulation', 'sk_live_simulation', 0],
+  ] as const) {
+    const { world, mock, catchUp, reconcile, openUnloggedSession, listAccountAlerts } = await openShop()
+    world.apiKey = before
+    mock.pay(await openUnloggedSession({}, { lines: [vase] }))
+    await catchUp()
+    t.equal(listAccountAlerts().length, 1)
+
+    world.apiKey = after
+    t.strictSame(await reconcile(), { checked: 0, updated: 0, rebuilt: 0 })
+    t.equal(listAccountAlerts().length, alertCount)
+  }
 })
 
 t.test('a lost order is rebuilt with its refund and its buyer', async t => {
@@ -186,16 +221,6 @@ t.test('the alert about a lost bank debit ends when the debit fails', async t =>
   t.strictSame([listAccountAlerts(), world.shop.listOrders('all')], [[], []])
 })
 
-t.test('the alert about a lost live payment stays while the store uses a test key', async t => {
-  const { world, mock, catchUp, reconcile, openUnloggedSession, listAccountAlerts } = await openShop()
-  mock.pay(await openUnloggedSession({}, { lines: [vase] }))
-  await catchUp()
-
-  world.apiKey = 'sk_test_simulation'
-  t.strictSame(await reconcile(), { checked: 0, updated: 0, rebuilt: 0 })
-  t.equal(listAccountAlerts().length, 1)
-})
-
 t.test('a server whose database has just lost data rebuilds nothing before it restarts', async t => {
   const { world, mock, catchUp, openUnloggedSession } = await openShop()
   mock.pay(await openUnloggedSession())
@@ -217,15 +242,16 @@ function setUpRebuilder(archive?: object) {
     lines: [vase],
     disputes: [],
   })
+  const records = new FakeRecords()
   const rebuilder = new OrderRebuilder({
     account: { stripe: { readPayment }, currency: 'EUR', isOwnShopTag: (tag: string) => tag === 'ours' },
     orders: { findByStripeId: async () => (state.hasOrder ? {} : null), rebuild: () => Promise.reject(state.error) },
     positions: { archive, hasNewDataLoss: async () => false },
-    records: new FakeRecords(),
+    records,
     wallClock: () => 0,
   } as never)
 
-  return { rebuilder, state }
+  return { rebuilder, records, state }
 }
 
 t.test("an order log that doesn't respond is no reason to give up on a payment", async t => {
@@ -268,4 +294,12 @@ t.test("the orders that `restore --since` left out aren't lost", async t => {
     const session = { createdAt: Date.parse(created), metadata: { shop: 'ours', order } }
     t.equal(setUpRebuilder(archive).rebuilder.expectsOrder(session as never), isExpected, title)
   }
+})
+
+t.test("an older release's lost payment, which lists no products, closes none", async t => {
+  const { rebuilder, records } = setUpRebuilder()
+  const value = JSON.stringify([{ sessionId: 'cs_1', intentId: 'pi_1', since: 0, message: 'Lost.' }])
+  await records.write([{ path: recordPaths.lostPayments, value }])
+
+  t.strictSame([rebuilder.alerts.length, rebuilder.isOwed('vase')], [1, false])
 })

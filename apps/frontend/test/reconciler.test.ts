@@ -234,3 +234,11 @@ t.test('a run covers the 30 days before the previous one, unless the clock was s
   state.now = 50 * dayMs
   t.equal(reconciler.auditStart, 20 * dayMs)
 })
+
+t.test('a lost payment that cannot be rebuilt costs one read in each run', async t => {
+  const { mock, reconcile, openUnloggedSession, listReadSessions } = await openShop()
+  const { id } = mock.pay(await openUnloggedSession({}, { lines: [vase] }))
+  await reconcile()
+
+  t.strictSame(await listReadSessions(reconcile), [id])
+})
