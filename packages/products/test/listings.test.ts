@@ -1,6 +1,6 @@
 import t from 'tap'
 import { assertShape } from '../../../test/support/assert-shape.ts'
-import { openProductFile, readProducts } from '../src/index.ts'
+import { openProductFile, planImport, readProducts } from '../src/index.ts'
 
 const read = async (text: string, includeDrafts = true) =>
   readProducts(await openProductFile(Buffer.from(text), 'export.csv'), { today: '2026-12-21', includeDrafts })
@@ -318,6 +318,8 @@ jacket,,,slim,,,night-blue,,60
 boot,Boot,Size,42,product.metafields.shopify.shoe-size,,,,80
 sock,Sock,Size,42,product.metafields.shopify.shoe-size,,,,8
 sock,,,42-5,,,,,8
+clog,Clog,Size,9.5,product.metafields.shopify.shoe-size,,,,30
+fan,Fan,Color,赤,product.metafields.shopify.color-pattern,,,,12
 cap,Cap,Color,Red,product.metafields.shopify.color-pattern,Fit,slim,,9`)
 
   t.equal(
@@ -352,4 +354,22 @@ Oil 1 L,1 L,8,5`)
       ['8', 'Oil 1 L'],
     ],
   )
+})
+
+t.test('a row that gains a SKU stays the same product, although its title gains the size', async t => {
+  const plan = async (rows: string) => {
+    const { products, listings } = await read(`Title,Size,SKU,Stock,Price\n${rows}`)
+    const shop = [{ name: 'Cap' }, { name: 'C2', title: 'Cap' }].map(product => ({ ...product, price: 3, quantity: 1 }))
+    return planImport(products, shop, { fileListings: listings })
+  }
+
+  t.strictSame((await plan('Cap,S,,1,3\nCap,,C2,1,3')).changes, [])
+
+  const { changes, lines, listings } = await plan('Cap,S,C1,1,3\nCap,,C2,1,3')
+  t.strictSame(changes, [{ name: 'Cap', title: 'Cap - S', sku: 'C1' }])
+  t.strictSame(lines.slice(0, 2), ['new titles: "Cap" → "Cap - S"', 'new SKUs: "Cap" C1'])
+  t.strictSame(listings[0]?.variants, [{ name: 'Cap', values: ['S'] }])
+
+  const twoSizes = await plan('Cap,S,C1,1,3\nCap,M,C3,1,3\nCap,,C2,1,3')
+  t.equal(twoSizes.lines[0], 'new: "Cap - S", "Cap - M"', 'one of several sizes never had the plain title')
 })

@@ -66,6 +66,13 @@ t.test('a SKU above the header is named', async t => {
   })
 })
 
+t.test('a caption above the header is not named, unless the SKUs look like it', async t => {
+  t.strictSame((await read('Total,3', 'Stand,2026', 'Price list:,2026', 'SKU,Price', 'CAP,5')).notes, [])
+  t.strictSame((await read('Mug,9', 'SKU,Price', 'Cap,5')).notes, [
+    'skipped because they are above the header row: "Mug"',
+  ])
+})
+
 t.test('all SKUs of a price list that the shop lacks are named', async t => {
   const skus = [...'ABCDEFGHIJKL']
   const { products, isPriceList } = await read('SKU,Price', ...skus.map(sku => `${sku},5`))
@@ -85,6 +92,7 @@ t.test('a product whose row was skipped is in the file', async t => {
     'bag,Bag,,,BAG,1,ask us,active',
     'blue,Blue cap,,,CAP,1,ask us,active',
     'tea,Tea,,,TEA,1,ask us,active',
+    'jug,Jug,,,,1,5,archived',
   )
   const shop = [
     { name: 'CAP', title: 'Cap' },
@@ -95,11 +103,13 @@ t.test('a product whose row was skipped is in the file', async t => {
     { name: 'CAP - blue', title: 'Blue cap' },
     { name: 'Sencha', sku: 'TEA' },
     { name: 'MUG-2', title: 'Mug' },
+    { name: 'Pin - pin', title: 'Pin' },
+    { name: 'J9', title: 'Jug' },
   ].map((product): ShopProduct => ({ ...product, price: 5, quantity: 1 }))
 
   t.strictSame(planImport(products, shop, { skippedProducts }).lines, [
-    'skipped, but still for sale: "Old mug", "Hat", "Pin", "Bag", "Blue cap", "Sencha"',
-    'not in the file, but still for sale: "Mug"',
+    'skipped, but still for sale: "Old mug", "Hat", "Pin", "Bag", "Blue cap", "Sencha", "Pin"',
+    'not in the file, but still for sale: "Mug", "Jug"',
   ])
 
   const json = await read('[{"name":"CAP","price":5},{"name":"MUG","price":"5"}]')

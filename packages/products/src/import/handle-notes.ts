@@ -1,25 +1,30 @@
 import { phrase } from '../model/phrase.ts'
 import { type ImportNote, quoteValue } from '../model/validation.ts'
 import { normalizeHeader } from '../table/export-formats.ts'
+import { getHeaderNumber } from '../table/groups.ts'
 import type { SelectedRow } from '../table/select-rows.ts'
 import type { ProductTable } from '../table/table.ts'
 
-/** A handle has no capitals or spaces. One of only digits, such as a shoe size, is the same as its label. */
-const handlePattern = /^(?!\d+$)[^\p{Lu}\s]+$/u
+/**
+ * A handle has no capitals or spaces. Unlike a label such as `9.5`, it has a lowercase letter or digits joined by
+ * a hyphen.
+ */
+const handlePattern = /^(?=.*(?:\p{Ll}|\d-\d))[^\p{Lu}\s]+$/u
 
 /**
  * For an option that is linked to a metafield, Shopify exports handles such as `moss-green` instead of the labels that
  * customers saw. Names each such product, with one of its handles.
  */
 export function findHandleNotes({ headers, columns }: ProductTable, rows: readonly SelectedRow[]): ImportNote[] {
-  const getNumber = (column: number) => /\d+/.exec(headers[column] ?? '')?.[0]
   const linkColumns = [...headers.keys()].filter(column => normalizeHeader(headers[column] ?? '') === 'option#linkedto')
   const label = phrase("options with Shopify's internal values, which you may want to rename")
 
   return [...Map.groupBy(rows, ({ group }) => group)].flatMap(([{ head }, variants]): ImportNote[] => {
-    const linkedNumbers = linkColumns.filter(column => head.getCell(column) !== '').map(getNumber)
+    const linkedNumbers = linkColumns
+      .filter(column => head.getCell(column) !== '')
+      .map(column => getHeaderNumber(headers, column))
     const handle = columns.variant
-      .filter(column => linkedNumbers.includes(getNumber(column)))
+      .filter(column => linkedNumbers.includes(getHeaderNumber(headers, column)))
       .flatMap(column => variants.map(({ row }) => row.getCell(column)))
       .find(value => handlePattern.test(value))
 

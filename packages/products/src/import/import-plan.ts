@@ -234,9 +234,11 @@ function matchProducts(
     if (existing !== undefined) matches.set(imported, existing)
   }
 
-  const fullTitles = new Map(
-    fileListings.flatMap(({ variants }) => variants.map(({ name, fullTitle }) => [name, fullTitle])),
-  )
+  const fileVariants = new Map(fileListings.flatMap(({ variants }) => variants.map(variant => [variant.name, variant])))
+  const findByFormerName = (name: string, title: string) => {
+    const { fullTitle = title, titleWithoutSku = fullTitle } = fileVariants.get(name) ?? {}
+    return byName.get(fullTitle) ?? byName.get(titleWithoutSku)
+  }
   const taken = new Set(matches.values())
   for (const imported of fileProducts) {
     if (matches.has(imported) || settled.has(imported.name)) continue
@@ -244,7 +246,7 @@ function matchProducts(
     const [existing, duplicate] =
       imported.title === undefined
         ? (byTitle.get(imported.name) ?? [])
-        : [byName.get(fullTitles.get(imported.name) ?? imported.title)]
+        : [findByFormerName(imported.name, imported.title)]
     if (existing === undefined || duplicate !== undefined || taken.has(existing)) continue
     if (imported.title !== undefined && existing.sku !== undefined) continue
 

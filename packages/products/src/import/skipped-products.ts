@@ -12,9 +12,9 @@ export function createSkippedMatcher(
   return ({ name, sku, title = name }) => {
     if (names.has(normalizeProductName(name)) || (sku !== undefined && names.has(sku))) return true
 
-    // A title counts if the row or the product has no SKU, or if the product got a longer SKU because it shared one.
+    // Match by title when there is no SKU to compare, or when the import lengthened a shared SKU.
     const hasNoSku = sku === undefined && name === title
     const namesakes = byTitle.get(toComparableTitle(title)) ?? []
-    return namesakes.some(row => row.sku === '' || hasNoSku || name.startsWith(`${row.sku} - `))
+    return namesakes.some(row => hasNoSku || name.startsWith(`${row.sku || title} - `))
   }
 }

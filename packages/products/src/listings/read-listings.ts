@@ -73,7 +73,7 @@ class ListingReader {
     )
     const { imageUrls, variantImages } = readImageUrls(this.#table, group, this.remarks)
 
-    const toVariant = ({ row, product, sharedName, title: fullTitle }: ValidRow): ImportedVariant => {
+    const toVariant = ({ row, product, sharedName, title: fullTitle, titleWithoutSku }: ValidRow): ImportedVariant => {
       const imageUrl = variantImages.get(row)
       const values = getValues(options, row)
       const shortTitle = row === group.head ? null : findShortTitle(row, title, values)
@@ -84,6 +84,7 @@ class ListingReader {
         name: product.name,
         values,
         ...(shortTitle !== null && { fullTitle: toSingleLine(fullTitle) }),
+        ...(titleWithoutSku && { titleWithoutSku: toSingleLine(titleWithoutSku) }),
         ...(imageUrl !== undefined && { imageUrl }),
         ...(sharedName && { sharedName }),
         ...(formerNames.length > 0 && { formerNames }),

@@ -13,11 +13,15 @@ export interface RowGroup {
 
 export const isVariationRow = (row: ProductRow): boolean => /^variation\b/i.test(row.get('type'))
 
+/** Returns the number in a column's header, such as 2 for `Option2 Value`, or 0 if it has none. */
+export function getHeaderNumber(headers: readonly string[], column: number): number {
+  return Number(/\d+/.exec(headers[column] ?? '')?.[0] ?? 0)
+}
+
 /** Returns the columns that hold the values of options: by the number in their headers, or else from left to right. */
 export function getOptionColumns({ columns, headers }: ProductTable): number[] {
-  const getNumber = (column: number) => Number(/\d+/.exec(headers[column] ?? '')?.[0] ?? 0)
   return [...columns.variant, ...columns.attribute, ...columns.optionValue].sort(
-    (a, b) => getNumber(a) - getNumber(b) || a - b,
+    (a, b) => getHeaderNumber(headers, a) - getHeaderNumber(headers, b) || a - b,
   )
 }
 

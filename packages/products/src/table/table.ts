@@ -305,17 +305,22 @@ function findStrayValueError({ separator }: Sheet, header: HeaderRow, cells: rea
 
 /** Without a title, a row above the header may be a caption such as "Prices, 2026", so it's a note and no error. */
 function noteSkusAboveHeader(sheet: Sheet, header: HeaderRow, topRows: readonly string[][]): ImportNote[] {
-  return topRows
+  const rows = topRows.map((cells, index) => createRow(sheet, header, cells, index))
+
+  // Ordinary words such as "Total" are a caption, unless the table's SKUs are words too.
+  const hasWordsAsSku = (row: ProductRow) => /^\p{Lu}\p{Ll}[\p{L} .:]*$/u.test(row.get('sku'))
+  const areSkusWords = rows.slice(header.index + 1).some(hasWordsAsSku)
+
+  return rows
     .slice(0, header.index)
-    .map((cells, index) => createRow(sheet, header, cells, index))
-    .filter(row => row.get('title') === '' && looksLikeProduct(row, 'sku'))
+    .filter(row => row.get('title') === '' && looksLikeProduct(row, 'sku') && (areSkusWords || !hasWordsAsSku(row)))
     .map(row => [phrase('skipped because they are above the header row'), quoteValue(row.get('sku'))])
 }
 
 function noteOtherSheets(sheets: readonly Sheet[], chosen: Sheet): ImportNote[] {
   return sheets
     .filter(sheet => sheet !== chosen && sheet.name !== undefined && readTopRows(sheet, 1).topRows.length > 0)
-    .map(({ name }) => [phrase('sheets skipped because only one is read'), quoteValue(name)])
+    .map(({ name }) => [phrase("other sheets, which aren't imported"), quoteValue(name)])
 }
 
 function looksLikeProduct(row: ProductRow, nameField: 'title' | 'sku'): boolean {

@@ -33,7 +33,7 @@ export function explainUnpricedRows(
 
 /**
  * Variations aren't linked to their parents if the file's headers aren't known, or if they are subscriptions. Returns
- * what they say about their parents: the reference, or else each title that theirs extends, as `Cap - Red` does `Cap`.
+ * each variation's parent reference. Without one, it returns the possible parent titles, such as `Cap` for `Cap - Red`.
  */
 function findParentsOfUnlinkedVariations(groups: ReadonlyMap<ProductRow, RowGroup>): Set<string> {
   const keys = new Set<string>()
