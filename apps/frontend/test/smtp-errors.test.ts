@@ -1,9 +1,14 @@
-import type { EmailFailureReason } from '@bazaar/contract'
+import type { EmailFailureReason, MailErrorCause } from '@bazaar/contract'
 import t from 'tap'
 import { type SmtpStage, startMockSmtpServer } from '../../../test/support/mocks/smtp-server.ts'
 import { toMailOptions } from '../src/store/email/delivery/envelope.ts'
 import { createSmtpTransport } from '../src/store/email/delivery/smtp.ts'
-import { classifySmtpError, isAccountFailure, isPermanentFailure } from '../src/store/email/delivery/smtp-errors.ts'
+import {
+  classifySmtpError,
+  findMailErrorCause,
+  isAccountFailure,
+  isPermanentFailure,
+} from '../src/store/email/delivery/smtp-errors.ts'
 
 type Case = readonly [reply: string, reason: EmailFailureReason]
 
@@ -31,6 +36,7 @@ const dataCases: readonly Case[] = [
   ...accountCases,
   ['451 4.3.0 Error: queue file write error', 'deferred'],
   ['554 Transaction failed', 'deferred'],
+  ['552 Message exceeds max send limit of 10 MB', 'deferred'],
   ['554 5.2.2 mailbox full; STOREDRV.Submission.Exception:QuotaExceededException', 'deferred'],
   ['552 5.2.2 Mailbox size limit exceeded', 'deferred'],
   ['550 5.1.1 User unknown', 'recipient-rejected'],
@@ -107,6 +113,34 @@ for (const [stage, cases] of Object.entries(casesByStage)) {
     }
   })
 }
+
+t.test('the cause is a failed login only if the reply blames the credentials', async t => {
+  const server = await startMockSmtpServer()
+  t.teardown(() => server.stop())
+
+  const cases: [SmtpStage, string, MailErrorCause][] = [
+    ['MAIL', '530 5.7.0 Authentication Required', 'login-failed'],
+    ['MAIL', '530 5.7.57 Client not authenticated to send mail', 'login-failed'],
+    ['AUTH', '550 5.7.0 Authentication failed', 'login-failed'],
+    ['AUTH', '501 5.7.0 Authentication failed', 'login-failed'],
+    ['AUTH', '451 Authentication failed: Could not authenticate', 'login-failed'],
+    ['MAIL', '530 5.7.0 Must issue a STARTTLS command first', 'message-rejected'],
+    ['AUTH', '525 5.7.1 Unauthorized IP address', 'message-rejected'],
+    ['AUTH', '550 Authentication failed: account suspended', 'message-rejected'],
+    ['AUTH', '454 4.7.0 Too many login attempts', 'deferred'],
+    ['AUTH', '454 4.7.0 Temporary authentication failure', 'deferred'],
+    ['AUTH', '454 4.7.0 Authentication failed, try again later', 'deferred'],
+  ]
+  for (const [stage, reply, cause] of cases) {
+    server.refusals = { [stage]: reply }
+
+    // A transport keeps its connection, so only a new one signs in again.
+    const transport = createSmtpTransport({ ...server.account, user: 'band', password: 'secret' })
+    const sending = transport.sendMail({ from: server.account.from, to: 'buyer@example.org', text: 'Thanks' })
+    t.equal(await sending.then(() => null, findMailErrorCause), cause, reply)
+    transport.close()
+  }
+})
 
 t.test("a malformed sender is the account's problem, and a malformed recipient only the email's", async t => {
   const server = await startMockSmtpServer()

@@ -24,11 +24,12 @@ const recipientPattern = /\b[45]\.(1\.[1-36]|2\.[123])\b/
 const unknownUserPattern = /\b5\.1\.1\b|no such user|user unknown|unknown user/i
 const policyPattern = /\b5\.7\.\d+\b/
 const limitPatterns = [
-  /\b5\.4\.5\b|ratelimit|too many (messages|e?mails)|sender throttled|sending rate exceeded|\bsend (limit|quota)/i,
+  /\b5\.4\.5\b|ratelimit|too many (messages|e?mails)|sender throttled|sending rate exceeded|send limit exceeded/i,
   /\b(daily|hourly|sending|rate|submission)\b.{0,30}(limit|quota)/i,
 ]
 const loginPattern =
   /auth\w* (is )?required|not authenticated|relay(ing)? (access )?(denied|not permitted)|unable to relay/i
+const failedLoginPattern = /authentication (failed|(is )?required)|not authenticate/i
 const passwordPattern = /^535\b|password|credentials/i
 const blockedLoginPattern = /disabled|not enabled|locked|suspended|too many|\bIP\b/i
 const senderPatterns = [
@@ -76,9 +77,16 @@ export function findMailErrorCause(error: unknown): MailErrorCause {
   if (reason !== 'login-failed' || responseCode === 0) return reason
 
   // Providers also refuse the right password, such as from an unknown IP address or after too many attempts.
-  if (responseCode < 500) return 'deferred'
-  const reply = cleanReply(response)
-  return passwordPattern.test(reply) && !blockedLoginPattern.test(reply) ? reason : 'message-rejected'
+  if (blamesCredentials(responseCode, cleanReply(response))) return reason
+  return responseCode < 500 ? 'deferred' : 'message-rejected'
+}
+
+function blamesCredentials(responseCode: number, reply: string): boolean {
+  if (blockedLoginPattern.test(reply)) return false
+  if (responseCode >= 500) return failedLoginPattern.test(reply) || passwordPattern.test(reply)
+
+  // Some providers answer a wrong password with a temporary code, which otherwise means that they couldn't check it.
+  return failedLoginPattern.test(reply) && !tryLaterPatterns.some(pattern => pattern.test(reply))
 }
 
 /** Whether the failure would hit every email, so that the queue has to wait. */
