@@ -198,9 +198,16 @@ t.test('an email begins with the logo and the name as Branding says, on a dark b
   t.strictSame(await readMasthead(false, 'dark', null), { alt: undefined, text: name, backing: undefined })
 })
 
-t.test('a message and a policy run in the direction of their own language', async t => {
-  const text = 'שלום!'
-  const expected = `<div dir="auto" style="text-align: start">${text}</div>`
+t.test("an email ends with the store's name, because a logo on its own may be white", async t => {
+  const logo = { contentType: 'image/png', bytes: Buffer.alloc(10) }
+  const { html } = render({}, { name: 'Kiln', logo, showsName: false, appearance: 'auto' })
+
+  t.strictSame(html.match(/>Kiln<\w*/g), ['>Kiln<br'])
+})
+
+t.test('each paragraph of a message or a policy runs in the direction of its own language', async t => {
+  const text = 'Hello Ann,\r\n\nمرحبا!\nשלום!'
+  const expected = ['Hello Ann,', '<br>', 'مرحبا!', 'שלום!'].map(html => `<div dir="auto">${html}</div>`).join('\n')
 
   t.match(render({ kind: 'message', messageText: text }).html, expected)
   t.match(render({ settings: { ...defaultSettings, pages: [{ title: 'Terms', text }] } }).html, expected)

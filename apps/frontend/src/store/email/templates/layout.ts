@@ -206,9 +206,10 @@ function renderHtmlBlock(block: Block, accent: string): string {
   }
 }
 
-/** A seller may write a message or a policy in a right-to-left language, whatever the language of the email. */
+/** A seller may write any paragraph of a message or a policy in a right-to-left language, so each has a direction. */
 function renderProse(text: string): string {
-  return `<div dir="auto" style="text-align: start">${escapeLines(text)}</div>`
+  const paragraphs = text.split(/\r?\n/).map(line => `<div dir="auto">${escapeHtml(line.trim()) || '<br>'}</div>`)
+  return `<div style="text-align: start">${paragraphs.join('\n')}</div>`
 }
 
 function renderSectionTitle(title: string): string {
