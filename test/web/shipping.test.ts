@@ -360,6 +360,7 @@ t.test('a slip shows the logo and the name as Branding says, and only the name i
       return images.map(({ alt, width, height }) => [alt, width, height])
     })
     t.strictSame([await header.locator('b').allTextContents(), shownLogos], [names, logos], branding.appearance)
+    t.match(await page.getByRole('article').locator('footer').innerText(), 'Thank you for your order! Kiln')
   }
 })
 

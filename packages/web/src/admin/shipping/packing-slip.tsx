@@ -127,13 +127,14 @@ function formatDate(time: string, language: Language): string {
   return new Date(toShopDate(time)).toLocaleDateString(locale, { dateStyle: 'medium', timeZone: 'UTC' })
 }
 
+/** It names the store, because the header may have only a logo, and a white one doesn't show on paper. */
 function SlipFooter({ wording }: { wording: SlipWording }) {
   const website = shopInfo.value?.hasStore ? externalUrl.value?.replaceAll(/^https?:\/\/|\/$/g, '') : null
   const contact = [storeInfo.value?.contactEmail, website].filter(Boolean).join(' · ')
 
   return (
     <footer>
-      <b>{wording.thanks}</b>
+      <b>{wording.thanks}</b> {storeInfo.value?.name}
       {contact && <small>{wording.questions(contact)}</small>}
     </footer>
   )
