@@ -10,7 +10,7 @@ const causeDescription = [
   "Store settings: `key-rejected` (the Stripe API key doesn't work), or `currency-locked` (the currency can no longer change).",
   'Listings: `variants-missing` (a new listing has no SKU), or `tax-code` (Stripe rejects the tax code).',
   "Image downloads: `private-address` (the URL isn't on the public internet), `unknown-host`, `unreachable`, `access-denied`, `image-missing`, or `too-large`.",
-  "Email accounts: `unknown-host`, `connect-timeout`, `tls-failed`, `unreachable`, `login-failed` (the user name or password is wrong), `sender-rejected`, `recipient-rejected`, or `limit-reached`. Any other refusal is `deferred` if it may pass, or else `message-rejected`, and `message` quotes the mail server's reply.",
+  "Email accounts: `unknown-host`, `connect-timeout`, `tls-failed`, `unreachable`, `login-failed` (the user name or password is wrong), `sender-rejected`, `recipient-rejected`, or `limit-reached`. Any other refusal is `deferred` if it's temporary, or else `message-rejected`, and `message` quotes the mail server's reply.",
   "Backup buckets: `bucket-mismatch` (the endpoint names another bucket), or a value of a failed backup's `cause`.",
 ].join('\n\n')
 

@@ -171,5 +171,5 @@ function describeArchiving(product: ProductGroup, skus: readonly string[]): stri
   const variants = listVariants(product)
   const chosen = variants.filter(({ name }) => skus.includes(name)).map(({ label }) => label)
   const items = chosen.length === variants.length ? product.title : chosen.join(', ')
-  return t('Archive {items} first, so that nobody can buy it online or in the Register', { items })
+  return t('Archive {items} first, to stop sales online and in the Register', { items })
 }

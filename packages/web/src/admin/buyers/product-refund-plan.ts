@@ -87,8 +87,8 @@ export function planProductRefund(order: OrderDetails, skus: readonly string[]):
 }
 
 /**
- * Whether an unshipped order has no items left. The shop cancels it only after a successful refund, so the run has to
- * cancel pending and free ones.
+ * Whether an unshipped order has no items left. The shop cancels it only after a successful refund, so the run
+ * cancels it if it was free or its refund is pending.
  */
 export const needsCancellation = (order: OrderDetails): boolean =>
   order.state === 'placed' && order.packed !== true && selectAllItems(order).size === 0

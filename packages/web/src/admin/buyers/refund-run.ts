@@ -72,7 +72,7 @@ const createUnconfirmedError = ({ number }: OrderDetails): ApiRequestError =>
   new ApiRequestError(
     'INVALID',
     t(
-      'Stopped, because Stripe hasn’t confirmed the refund for order #{number}. If your API key is the cause, Home says so.',
+      'Stopped, because Stripe hasn’t confirmed the refund for order #{number}. Check Home for a problem with your API key.',
       { number },
     ),
   )
