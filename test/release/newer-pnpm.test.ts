@@ -21,14 +21,13 @@ function readInstaller(project: string): string {
   return JSON.parse(readFileSync(join(project, 'node_modules/.modules.yaml'), 'utf8')).packageManager
 }
 
-const commit = 'git -c user.name=Test -c user.email=test@example.com commit --quiet --all --message'
-
 function edit(file: string, pattern: RegExp, replacement: string): void {
   writeFileSync(join(clone, file), readFileSync(join(clone, file), 'utf8').replace(pattern, replacement))
 }
 
 /** Checks out a commit with an older Node.js. The tag `next` has the files as they are in this checkout. */
 async function checkOutOlderNode(): Promise<void> {
+  const commit = 'git -c user.name=Test -c user.email=test@example.com commit --quiet --all --message'
   await shell(`${commit} next && git tag next`)
 
   const older = `${nodePackage}@${olderNodeVersion}`
@@ -84,15 +83,6 @@ t.test('after an upgrade to another Node.js and more installations, a killed rep
     return pid !== killed.pid && state === killed.state
   })
   t.hasStrict(await shop.requestOrThrow('POST', '/orders', { name: 'Fox', quantity: 1 }), { order_number: 1 })
-})
-
-t.test('a running shop refuses to roll back to a launcher that would replace its node_modules', async t => {
-  await shell(`git checkout --quiet -b released && sed -i s/choose_pnpm/pin_pnpm/ bin/bazaar && ${commit} released`)
-  await shell('git checkout --quiet next')
-
-  const { stderr } = await shop.run('upgrade', '--to', 'released')
-  t.match(stderr, "can't roll back while the shop runs: released would recreate node_modules with pnpm 10")
-  t.equal(await shell('git describe --tags'), 'next\n')
 })
 
 t.test("the launcher repairs pnpm 12's installation", async t => {

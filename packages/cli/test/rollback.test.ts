@@ -1,9 +1,10 @@
 import { execFileSync } from 'node:child_process'
-import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { keepFormatFile } from '@bazaar/data-directory'
 import t from 'tap'
 import { assertShape } from '../../../test/support/assert-shape.ts'
+import { repoRoot } from '../../../test/support/exec.ts'
 import { mockModule } from '../../../test/support/mock-module.ts'
 import { createTempDirectory } from '../../../test/support/temp-directory.ts'
 
@@ -13,7 +14,9 @@ const lock = join(data, keepFormatFile)
 let restartExitCode = 0
 
 const commit = 'git -c user.name=Test -c user.email=test@example.com commit -q --allow-empty -m old'
-execFileSync('sh', ['-ec', `git init -q; ${commit}; git tag old`], { cwd: projectRoot })
+const shell = (script: string) => execFileSync('sh', ['-ec', script], { cwd: projectRoot, encoding: 'utf8' })
+writeFileSync(join(projectRoot, 'package.json'), JSON.stringify({ packageManager: 'pnpm@10.2.3' }))
+shell(`git init -q; mkdir bin; touch bin/bazaar; git add bin; ${commit}; git tag old`)
 
 await mockModule(import.meta.resolve('@bazaar/cluster'), {
   connectCluster: () => ({ status: async () => ({ data }), restart: async () => {} }),
@@ -56,4 +59,14 @@ t.test('a lock that a person or a deployment created is left as it is', async t 
   writeFileSync(lock, 'a commit')
   await upgrade(0, '--to', 'old')
   t.equal(readFileSync(lock, 'utf8'), 'a commit')
+})
+
+t.test("after pnpm 12 has installed, a running shop can't roll back to a launcher that uses pnpm 10", async t => {
+  shell(`cp '${repoRoot}/bin/bazaar' bin; git add bin; ${commit}; git tag current`)
+  mkdirSync(join(projectRoot, 'node_modules'))
+  writeFileSync(join(projectRoot, 'node_modules/.modules.yaml'), 'packageManager: pnpm@12.1.0\n')
+
+  await t.rejects(upgrade(0, '--to', 'old'), /can't roll back while the shop runs: old would recreate node_modules/)
+  t.equal(shell('git describe --tags'), 'current\n')
+  await t.resolves(upgrade(0, '--to', 'current'))
 })
