@@ -129,6 +129,16 @@ for (const [name, [changes, taxes]] of Object.entries(histories)) {
   })
 }
 
+t.test("a refunded late payment isn't booked again when the order changes later", async t => {
+  const late = { ...sale, state: 'cancelled', paid: 0 } as OrderLogEvent
+  const { ledger, entries } = createHistory([{ refunded: 200 }, { data: { note: 'x' } }], late)
+  const reader = new BookingReader(ledger)
+  t.strictSame(
+    entries.map(entry => reader.read(entry).map(({ amount, reversedExtras }) => [amount, reversedExtras])),
+    [[[-200, [{ title: 'Late payment', price: -200 }]]], []],
+  )
+})
+
 t.test("a long history isn't read again for each entry", async t => {
   const refunds = Array.from({ length: 50 }, (_, index) => ({ refunded: index + 1 }))
   const notes = Array(50).fill({})

@@ -248,13 +248,18 @@ t.test('a key is rejected if any one field of its request differs', async t => {
 })
 
 t.test('an order keeps the title under which it was placed', async t => {
-  const { run, ledger } = await createShop()
+  const { run, ledger, log } = await createShop()
   const rename = (title: string) => ({ type: 'put', name: 'Tux', title })
   await run(order(), rename('Unsold'), rename('Old'), order(), rename('New'), order())
   t.strictSame(
     [1, 2, 3].map(number => ledger.orderedTitles.get('Tux', number)),
     [null, 'Old', 'New'],
   )
+
+  const reader = new OrderReader(log, ledger)
+  const lines = [{ ...tux(), returned: 0, title: 'Old' }]
+  t.hasStrict(await reader.read({ number: 2, withKey: true }), { lines })
+  t.hasStrict(await reader.read({ limit: 1, after: 1 }), { orders: [{ lines }] })
 })
 
 t.test('lists and reports are exact at midnight and at their cursors', async t => {

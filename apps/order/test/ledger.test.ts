@@ -6,12 +6,14 @@ import {
   type LogEvent,
   type LoggedOrder,
   type Order,
+  type OrderLogEvent,
   type SimpleOrder,
 } from '@bazaar/contract'
 import t from 'tap'
 import { Random } from '../../../test/simulation/random.ts'
 import { asJson } from '../../../test/support/as-json.ts'
 import type { InternalCommand } from '../src/domain/commands/command-processor.ts'
+import { listOrders } from '../src/domain/queries/order-list.ts'
 import { hashString } from '../src/domain/state/idempotency-key-index.ts'
 import { Ledger } from '../src/domain/state/ledger.ts'
 import { BitPackedColumn, Uint32Column } from '../src/util/columns.ts'
@@ -35,6 +37,13 @@ const tux: LogEvent = { type: 'product', name: 'Tux', price: 25.99, quantity: 10
 
 const buy = (number: number, quantity: number, key: string): LogEvent => {
   return { type: 'buy', number, name: 'Tux', quantity, price: 25.99, key }
+}
+
+/** An entry of a paid order for one Tux. It leaves the stock as it is. */
+function orderEvent(number: number, fields: Partial<OrderLogEvent> = {}): LogEvent {
+  const lines = [{ name: 'Tux', quantity: 1, price: 25.99, returned: 0, stock: 0 }]
+  const counters = { until: 0, at: 1, created: 1, held: 0, expired: 0, returned: 0 }
+  return { type: 'order', state: 'placed', number, key: `order ${number}`, lines, ...counters, ...fields }
 }
 
 function applyLines(ledger: Ledger, lines: readonly string[]): void {
@@ -274,6 +283,7 @@ t.test('after a restore, order numbers have a gap and entries have higher positi
   add({ type: 'restored', lastOrder: 20, position: 99, key: 'restored 99' })
   add(buy(21, 2, 'c'))
   t.strictSame([ledger.orderCount, ledger.lastOrderNumber, ledger.timeline.zone], [3, 21, 'Europe/Berlin'])
+  t.strictSame(ledger.end, { lastOrder: 21, position: 100, format: 3 })
 
   const existingNumbers = Array.from({ length: 23 }, (_, number) => number).filter(
     number => ledger.order(number) !== null,
@@ -294,6 +304,45 @@ t.test('after a restore, order numbers have a gap and entries have higher positi
     [3, 6],
     'a reader that was further ahead gets all new entries',
   )
+})
+
+t.test('after a restore has skipped order numbers, the to-ship list has the right orders on each page', async t => {
+  const toShip = (number: number) => orderEvent(number, { packed: false })
+  const skipTo = (lastOrder: number): LogEvent => {
+    return { type: 'restored', lastOrder, position: 10 * lastOrder, key: `restored ${lastOrder}` }
+  }
+  const { ledger } = createLedger([
+    tux,
+    ...[orderEvent(1), toShip(2), skipTo(10)],
+    ...[toShip(11), orderEvent(12), toShip(13), skipTo(20), skipTo(30)],
+    ...Array.from({ length: 59 }, (_, offset) => orderEvent(31 + offset)),
+    ...[toShip(90), skipTo(100)],
+  ])
+
+  const pages = [
+    [{ limit: 9 }, [2, 11, 13, 90], null],
+    [{ limit: 2 }, [2, 11], 11],
+    [{ limit: 2, after: 11 }, [13, 90], null],
+    [{ limit: 9, after: 5 }, [11, 13, 90], null],
+    [{ limit: 9, after: 95 }, [], null],
+    [{ limit: 2, before: 1000 }, [90, 13], 13],
+    [{ limit: 2, before: 13 }, [11, 2], null],
+    [{ limit: 9, before: 11 }, [2], null],
+    [{ limit: 9, before: 25 }, [13, 11, 2], null],
+  ] as const
+  for (const [query, numbers, next] of pages) {
+    const page = listOrders(ledger, { ...query, packed: false }, 'UTC')
+    t.strictSame([page.orders.map(({ number }) => number), page.next], [numbers, next], JSON.stringify(query))
+  }
+})
+
+t.test('an order keeps its data if an early release wrote it only in an earlier entry', async t => {
+  const { ledger } = createLedger([
+    tux,
+    orderEvent(1, { data: { channel: 'web' } }),
+    orderEvent(1, { key: 'cancel', state: 'cancelled', change: { state: 'cancelled' }, before: 2, dataAt: 2 }),
+  ])
+  t.hasStrict(ledger.readOrder(1), { state: 'cancelled', data: { channel: 'web' } })
 })
 
 t.test('among thousands of gaps, each order is found under its own number', async t => {

@@ -105,6 +105,16 @@ t.test('an order is found by its number and by the idempotency key that created 
   t.equal(await reader.read({ number: 3, withKey: true }), null)
 })
 
+t.test('the history of a single-product order begins with its sale', async t => {
+  const { reader, execute } = await createShop(1)
+  await execute({ type: 'buy', key: '@anna a', name: 'Tux', quantity: 1 })
+  const sale = { index: 4, at: Date.parse('2025-12-31T23:12:34.567Z'), state: 'placed', by: 'anna' }
+  t.strictSame(await reader.read({ historyOf: 1 }), [sale])
+
+  await execute(change(1, { state: 'cancelled' }))
+  assertShape(t, await reader.read({ historyOf: 1 }), [{ index: 5, state: 'cancelled' }, sale])
+})
+
 t.test('the order list is paginated in both directions', async t => {
   const { reader, execute } = await createShop(1000)
   const count = 25

@@ -15,6 +15,7 @@ import {
   type ProductHistoryPage,
   type SalesReportPage,
   toScopedKey,
+  voidPracticeSaleData,
 } from '@bazaar/contract'
 import t from 'tap'
 import { assertShape } from '../../../test/support/assert-shape.ts'
@@ -348,6 +349,35 @@ t.test('after a chargeback, the replacement of a failed refund reverses no adjus
   )
 })
 
+t.test('tax that an upgrade kept out of the log is booked on the day it is recorded, and moves no money', async t => {
+  const { pay, nextDay, formatLimit, readSales } = await createShop(5)
+  await pay(placement)
+
+  nextDay()
+  formatLimit.maxVersion = 6
+  await pay({ payment: paid })
+  assertShape(t, await readSales(1), { tax: 0, payments: [{ amount: 77.01 }] })
+  assertShape(t, await readSales(2), { tax: 7.01, payments: [{ kind: 'tax correction', amount: 0, tax: 7.01 }] })
+})
+
+t.test('a chargeback of an order without adjustments is booked, and so is its reversal', async t => {
+  const { pay, readSales } = await createShop()
+  const payment = { ...paid, amount: 77.97, tax: undefined, lineTotals: [77.97] }
+  await pay({ payment, change: { state: 'placed' } })
+  await pay({ payment: { ...payment, chargedBack: 77.97 } })
+  await pay({ payment })
+
+  const { payments = [] } = await readSales(1)
+  t.strictSame(
+    payments.map(({ kind, amount, extras }) => [kind, amount, extras]),
+    [
+      [undefined, 77.97, []],
+      ['chargeback', -77.97, []],
+      ['reversed chargeback', 77.97, []],
+    ],
+  )
+})
+
 t.test('a late payment is booked, and owed until it is refunded', async t => {
   const { pay, read, listOwed, readSales } = await createShop()
   await pay({ payment: paid, change: { state: 'cancelled' } })
@@ -374,6 +404,19 @@ t.test('a void order is restocked, owes nothing, and leaves the reports of past 
 
   const empty = { sales: [], refunded: 0, chargedBack: 0, tax: 0, extras: [], otherExtras: 0, payments: [], next: null }
   t.strictSame([await readSales(1), await readSales(2)], [empty, empty])
+})
+
+t.test('a practice sale leaves the reports once it is marked and canceled, but a canceled real sale stays', async t => {
+  const { run, nextDay, readSales } = await createShop()
+  for (const key of ['practice', 'real']) await run({ type: 'order', key, lines: [{ name: 'Tux', quantity: 1 }] })
+  const listUnits = async (day: number) => (await readSales(day)).sales.map(({ sold, returned }) => [sold, returned])
+
+  nextDay()
+  await run({ type: 'change', key: 'mark', number: 2, change: { data: voidPracticeSaleData } })
+  t.strictSame(await listUnits(1), [[2, 0]])
+
+  for (const number of [2, 3]) await run({ type: 'change', key: `${number}`, number, change: { state: 'cancelled' } })
+  t.strictSame([await listUnits(1), await listUnits(2)], [[[1, 0]], [[0, 1]]])
 })
 
 t.test('a refund after one in cash is neither queued nor sent while an older release could pay both', async t => {

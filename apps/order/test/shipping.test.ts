@@ -17,6 +17,7 @@ import { createTestShop, testPrice } from './test-shop.ts'
 const rejection = (reason: string) => ({ error: { reason } })
 const tracking = { carrier: 'DHL', number: '00340434161094022115' }
 const loggedTracking = { carrier: 'DHL', code: tracking.number }
+const pickup = { title: 'Pickup', isPickup: true }
 const withdrawnAt = '2026-01-02T10:00:00.000Z'
 
 type ListFilters = Omit<Extract<OrderQuery, { limit: number }>, 'limit'>
@@ -121,6 +122,20 @@ t.test('a log in format 5 knows when an order was shipped, and only tracking upg
   t.hasStrict(ledger.readEntry(read(1).index), { shipped, tracking: loggedTracking })
 })
 
+t.test('a log in format 5 also knows when an order was shipped that was never on the to-ship list', async t => {
+  const { place, change, read, wait, execute } = await createShop(5)
+  await place({})
+  await execute({ type: 'buy', key: 'single', name: 'Tux', quantity: 1 })
+
+  for (const later of [{ packed: true }, { data: { note: 'x' } }]) {
+    wait()
+    for (const number of [1, 2]) await change(number, later)
+  }
+
+  const shipped = Date.parse('2025-12-31T23:13:34.567Z')
+  t.strictSame([read(1).shipped, read(2).shipped], [shipped, shipped])
+})
+
 t.test('an order that changed after it was read is not shipped unnoticed', async t => {
   const { buy, change, read, updatePayment } = await createShop()
   const since = 1
@@ -199,6 +214,17 @@ t.test('each order is counted and listed where it belongs', async t => {
   t.strictSame(await list({ owed: true }), [canceled, late])
   t.strictSame(await list({ refunded: true }), [refunded])
   t.strictSame(await list({ numbers: [late, 999, open, toShip], abandoned: false }), [late, toShip])
+})
+
+t.test('a pickup order awaits pickup from when it is ready until it is picked up', async t => {
+  const { buy, change, updatePayment, list } = await createShop()
+  const [notReady, ready, pickedUp, mailed] = [await buy(), await buy(), await buy(), await buy()]
+  for (const number of [notReady, ready, pickedUp]) await updatePayment(number, { delivery: pickup })
+  for (const number of [ready, pickedUp, mailed]) await change(number, { packed: true })
+  t.strictSame(await list({ awaitingPickup: true }), [2, 3])
+
+  await change(pickedUp, { data: { pickedUpAt: '2026-01-02T10:00:00.000Z' } })
+  t.strictSame(await list({ awaitingPickup: true }), [2])
 })
 
 t.test('the first page of a filter reaches an order behind thousands of others', async t => {

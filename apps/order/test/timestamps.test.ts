@@ -124,6 +124,18 @@ t.test('a change that is queued behind a clock correction sees the corrected tim
   t.hasStrict(ledger.readOrder(1), { created: wallTime.start, until: wallTime.start + 60_000 })
 })
 
+t.test('after a clock correction, a reservation lasts as long as its latest extension asked for', async t => {
+  const { wallTime, ledger, execute, correctClock } = await createShop()
+  wallTime.start += 400 * dayMs
+  await execute({ type: 'order', key: 'hold', lines: [{ name: 'Tux', quantity: 1 }], hold: 60 })
+  await execute({ type: 'change', key: 'extend', number: 1, change: { hold: 3600 } })
+  await execute({ type: 'change', key: 'note', number: 1, change: { data: { a: 'b' } } })
+
+  wallTime.start -= 400 * dayMs
+  await correctClock()
+  t.equal(ledger.readOrder(1)?.until, Date.parse('2026-01-01T00:12:34.567Z'))
+})
+
 t.test('clock corrections and time zone changes are rejected while a replica cannot read them', async t => {
   const { formatLimit, wallTime, buy, correctClock, setTimeZone } = await createShop()
   formatLimit.maxVersion = 4
