@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict'
-import type {
-  Command,
-  CommandSuccess,
-  ProductChange,
-  ProductHistoryPage,
-  Sale,
-  SalesReportPage,
+import {
+  type Command,
+  type CommandSuccess,
+  encodeLogEvent,
+  type ProductChange,
+  type ProductHistoryPage,
+  type Sale,
+  type SalesReportPage,
 } from '@bazaar/contract'
 import t from 'tap'
 import { createSeededRandom } from '../../../packages/lab/src/workload/seeded-random.ts'
@@ -75,6 +76,60 @@ t.test("a product's history records who changed the stock, when, why, and by how
     { at, by: 'checkout', what: 'sold', order: 1, change: -1, quantity: 39 },
     { at: null, what: 'stocked', change: 40, price: testPrice, quantity: 40 },
   ])
+})
+
+t.test("an order isn't in a product's history just because its data has the product's name", async t => {
+  const { run, readHistory } = await createShop({ Tux: 40, Fox: 40 })
+  await run({ type: 'order', lines: [{ name: 'Fox', quantity: 1 }], data: { name: 'Tux' } })
+  assertShape(t, await readHistory('Tux', 9), [{ what: 'stocked', quantity: 40 }])
+})
+
+t.test("an item that is removed from the cart with the payment isn't shown as sold", async t => {
+  for (const isExpired of [false, true]) {
+    const { run, readHistory, reader, formatLimit, execute, wallTime } = await createShop({ Tux: 40, Fox: 40 })
+    formatLimit.maxVersion = 4
+    await run({ type: 'order', lines: ['Tux', 'Fox'].map(name => ({ name, quantity: 2 })), hold: 60 })
+    wallTime.start += hourMs
+    if (isExpired) await execute({ type: 'expire', number: 1 })
+    await run({ type: 'change', number: 1, change: { state: 'placed', lines: [{ name: 'Fox', quantity: 0 }] } })
+
+    const report = (await reader.read({
+      soldFrom: '2026-01-01',
+      soldTo: '2026-01-01',
+      payments: true,
+    })) as SalesReportPage
+    assertShape(t, report.payments, [{ amount: 51.98, lines: [{ name: 'Tux', quantity: 2 }] }])
+    assertShape(t, await readHistory('Fox', 9), [
+      { what: isExpired ? 'expired' : 'held', change: 2 },
+      { what: 'held', change: -2 },
+      { what: 'stocked', change: 40 },
+    ])
+  }
+})
+
+t.test('a return without an order counts as returned, and not as sold', async t => {
+  const { run, readSales } = await createShop({ Tux: 40 })
+  await run({ type: 'buy', name: 'Tux', quantity: 3 })
+  await run({ type: 'sell', name: 'Tux', quantity: 2 })
+  t.strictSame(await readSales('2026-01-01'), [{ name: 'Tux', price: 25.99, sold: 3, returned: 2 }])
+})
+
+t.test('a sale that an early release logged without a time is left out, and later sales are reported', async t => {
+  const { run, readSales, log } = await createShop({ Tux: 40 })
+  await log.propose([encodeLogEvent({ type: 'buy', number: 1, name: 'Tux', quantity: 5, price: 25.99, key: 'old' })])
+  await run({ type: 'buy', name: 'Tux', quantity: 1 })
+  t.strictSame(await readSales('2026-01-01'), [{ name: 'Tux', price: 25.99, sold: 1, returned: 0 }])
+})
+
+t.test('the days before the date of an archive have no sales, because some of their orders are gone', async t => {
+  const { run, readSales, log, wallTime } = await createShop({ Tux: 40 })
+  await run({ type: 'buy', name: 'Tux', quantity: 1 })
+  wallTime.start += 24 * hourMs
+  await run({ type: 'buy', name: 'Tux', quantity: 2 })
+  await log.propose([encodeLogEvent({ type: 'restored', lastOrder: 2, position: 50, since: '2026-01-02', key: 'r' })])
+
+  t.strictSame(await readSales('2026-01-01'), [])
+  t.strictSame(await readSales('2026-01-02'), [{ name: 'Tux', price: 25.99, sold: 2, returned: 0 }])
 })
 
 t.test('after random activity, the changes in each history add up to the current stock', async t => {

@@ -12,6 +12,7 @@ import { bodyStatements, PostgresBodyStore } from '../../src/postgres-log/postgr
 import { createSchemaSql } from '../../src/postgres-log/sql/schema.ts'
 import { formatApplicationName } from '../../src/postgres-log/sql/session-name.ts'
 import { buildFormatGuardStatement, statements } from '../../src/postgres-log/sql/statements.ts'
+import { createTestShop } from '../test-shop.ts'
 
 // The guards back each other up, so a whole shop still works if one is missing. Each test here reaches only one.
 
@@ -213,6 +214,27 @@ t.test("views are created once another replica has released the schema's lock", 
   await other.run('COMMIT')
   await views.ensureViews(session)
   t.strictSame(listViews().split('\n').sort(), ['order_lines', 'orders', 'stock', 'stock_history'])
+})
+
+t.test("the view stock_history doesn't show an item as sold that was removed with the payment", { skip }, async t => {
+  const { execute, log, wallTime } = await createTestShop({ Tux: 9, Fox: 9 }, 4)
+  const lines = ['Tux', 'Fox'].map(name => ({ name, quantity: 2 }))
+  for (const key of ['expires', 'stays']) await execute({ type: 'order', key, lines, hold: 60 })
+  wallTime.start += 60_000
+  await execute({ type: 'expire', number: 1 })
+
+  const change = { state: 'placed', lines: [{ name: 'Fox', quantity: 0 }] } as const
+  for (const number of [1, 2]) await execute({ type: 'change', key: `pay ${number}`, number, change })
+
+  const { session, sql } = await setUp(t)
+  for (const [row, line] of log.proposedLines.entries())
+    await session.query(statements.append, [row + 1, 1, line.trim()])
+  await new SqlViewManager(t.fail).ensureViews(session)
+
+  const readHistory = (name: string) =>
+    sql(`SELECT what, change FROM stock_history WHERE name = '${name}' ORDER BY index`).split('\n')
+  t.strictSame(readHistory('Fox'), ['stocked|9', 'held|-2', 'held|-2', 'expired|2', 'held|2'])
+  t.strictSame(readHistory('Tux'), ['stocked|9', 'held|-2', 'held|-2', 'expired|2', 'sold|-2', 'sold|0'])
 })
 
 t.test("a session doesn't take the database's default isolation level", { skip }, async t => {

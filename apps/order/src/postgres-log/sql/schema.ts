@@ -119,12 +119,13 @@ FROM (
     CASE type WHEN 'buy' THEN 'sold' WHEN 'sell' THEN 'returned' WHEN 'withdrawn' THEN 'off sale'
       WHEN 'stock' THEN CASE WHEN counted IS NULL THEN 'stocked' ELSE 'counted' END
       WHEN 'product' THEN CASE WHEN place = 1 THEN 'stocked' WHEN was = 'withdrawn' THEN 'on sale' WHEN price <> cost THEN 'price' END
-      ELSE CASE WHEN state = 'placed' AND (before IS NULL OR asked ->> 'state' = 'placed' AND paid IS NULL) THEN 'sold'
+      ELSE CASE WHEN is_removed THEN CASE WHEN change <> 0 THEN 'held' END
+        WHEN state = 'placed' AND (before IS NULL OR asked ->> 'state' = 'placed' AND paid IS NULL) THEN 'sold'
         WHEN state = 'expired' AND asked IS NULL OR state = 'cancelled' AND asked ->> 'state' = 'cancelled' THEN state
         WHEN change <> 0 THEN CASE state WHEN 'held' THEN 'held' ELSE 'returned' END END
     END AS what
   FROM (
-    SELECT index, type, item.name, at, number, item.price, reason, key, counted, state, before, paid, entry.change AS asked,
+    SELECT index, type, item.name, at, number, item.price, reason, key, counted, state, before, paid, entry.change AS asked, is_removed,
       row_number() OVER same AS place, lag(type) OVER same AS was, lag(item.price) OVER same AS cost,
       CASE type WHEN 'buy' THEN -quantity WHEN 'order' THEN item.stock WHEN 'withdrawn' THEN 0
         WHEN 'product' THEN CASE WHEN row_number() OVER same = 1 THEN coalesce(quantity, 0) ELSE 0 END
@@ -133,8 +134,9 @@ FROM (
         type text, name text, quantity bigint, price numeric, at bigint, key text, reason text, counted bigint, state text, before bigint,
         paid bigint, lines json, change json
       ), LATERAL (
-        SELECT name, price, stock FROM json_to_recordset(lines) AS line (name text, price numeric, stock bigint) WHERE type = 'order'
-        UNION ALL SELECT entry.name, entry.price, 0 WHERE type IN ('product', 'withdrawn', 'stock', 'buy', 'sell')
+        SELECT name, price, stock, line.quantity = 0 AS is_removed
+        FROM json_to_recordset(lines) AS line (name text, price numeric, stock bigint, quantity bigint) WHERE type = 'order'
+        UNION ALL SELECT entry.name, entry.price, 0, false WHERE type IN ('product', 'withdrawn', 'stock', 'buy', 'sell')
       ) AS item
     WINDOW same AS (PARTITION BY item.name, type IN ('product', 'withdrawn') ORDER BY index)
   ) AS entries
@@ -199,7 +201,7 @@ WHERE item.quantity IS DISTINCT FROM 0`,
  * Raise this version when a view changes. `CREATE OR REPLACE VIEW` can only add columns at the end, so keep the old
  * ones.
  */
-const viewVersion = 5
+const viewVersion = 6
 
 /**
  * The text for `COMMENT ON VIEW`, by which Bazaar recognizes its own views. Older releases expect exactly this text.
