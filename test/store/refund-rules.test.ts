@@ -107,6 +107,19 @@ t.test("after a chargeback, a refund that fails leaves nothing behind in the fil
   t.equal(sum(reversed.map(({ price }) => toCents(price))), -950)
 })
 
+t.test("a refund's idempotency key repeats only that refund, and the error names the key as it was sent", async t => {
+  const { stripe, requestRefund } = await createSale()
+  for (const _ of [1, 2]) await requestRefund(5, { key: 'refund-1' })
+
+  const message = 'the idempotency key refund-1 was already used for a different request'
+  await t.rejects(requestRefund(6, { key: 'refund-1' }), { reason: 'KEY_REUSED', message })
+  await requestRefund(7, { key: 'refund-2' })
+  t.strictSame(
+    stripe.refunds.map(({ amount }) => amount),
+    [500, 200],
+  )
+})
+
 t.test('a refund names at most its own amount, and only what is due can be settled', async t => {
   const { shop, change } = await createSale()
   await t.rejects(change({ refunded: 5, shipping: 3, goodwill: 2.01 }), /at most this refund of 5/)

@@ -1,4 +1,5 @@
-import { BazaarError, type Command, storeKeyPrefix } from '@bazaar/contract'
+import { BazaarError, Command, type ErrorReason, storeKeyPrefix } from '@bazaar/contract'
+import { createValidator } from '@bazaar/service'
 import t from 'tap'
 import { FakeClock } from '../../../packages/contract/test/fake-clock.ts'
 import { asJson } from '../../../test/support/as-json.ts'
@@ -135,6 +136,19 @@ t.test("a cart without shipping or limits has no adjustments and no customer, an
   t.strictSame(asJson(commands), [{ type: 'order', key: 'store a-key-of-sixteen', lines, hold: 90_000 }])
 })
 
+t.test('the longest idempotency key still gives a limited product a customer ID that the log accepts', async t => {
+  const { begin, commands } = setUpCheckout({ product: { perCustomer: 2 } })
+  await begin({ key: 'k'.repeat(255) })
+  t.equal(createValidator(Command, 'body')(asJson(commands[0])).type, 'order')
+})
+
+t.test('a checkout that another server has just opened gets the session that was logged', async t => {
+  const readPayment = async (id: string) => ({ session: { id, url: '/pay', status: 'open' } })
+  const { begin, deps } = setUpCheckout({ stripe: { readPayment } })
+  deps.orders.updatePayment = () => Promise.reject(new BazaarError('CHANGED', ''))
+  t.equal((await begin()).page, 'cs_1')
+})
+
 t.test("nothing is reserved for a cart that can't be sold", async t => {
   const cases: Record<string, [Overrides, reason: string]> = {
     'a closed store': [{ account: { assertOpen: failWith(new BazaarError('STORE_CLOSED', '')) } }, 'STORE_CLOSED'],
@@ -165,6 +179,20 @@ t.test("the reservation is canceled if its session can't be opened", async t => 
     await t.rejects(begin(), error)
     t.hasStrict(commands[1], { number: 2, change: { state: 'cancelled', ifState: 'held' }, ifMatch: '"9-rs"' })
   }
+})
+
+const createOrdersThatFail = (reason: ErrorReason) =>
+  new StoreOrders({ commands: { submit: () => Promise.reject(new BazaarError(reason, '')) } } as never)
+
+t.test("a reservation without a session is left alone if it has changed, but an outage isn't ignored", async t => {
+  const order = { number: 1 } as never
+  await t.resolves(createOrdersThatFail('CHANGED').cancelUnopened(order, '"1"'))
+  await t.rejects(createOrdersThatFail('NO_QUORUM').cancelUnopened(order, '"1"'), { reason: 'NO_QUORUM' })
+})
+
+t.test("checkout opens if the leader is too old to skip a lost order's number, but not if it fails to", async t => {
+  await t.resolves(createOrdersThatFail('UPGRADING').skipPast(7))
+  await t.rejects(createOrdersThatFail('NO_QUORUM').skipPast(7), { reason: 'NO_QUORUM' })
 })
 
 t.test('a retry for an order that has ended opens no session', async t => {

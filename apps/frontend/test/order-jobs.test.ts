@@ -168,8 +168,9 @@ t.test('what a clock that was ahead has dated keeps no items reserved, and a pen
   for (const order of orders) order.created = deadline - 900_000
   applyUpdates()
 
-  t.strictSame(await runAfter(0), [], 'a server with another clock may be opening the session right now')
+  t.strictSame(await runAfter(1000), [], 'a server with another clock may be opening the session right now')
   t.strictSame([await runAfter(300_000), await runAfter(1)], [[], ['cancel 1']])
+  t.equal(orders[2].payment.deadline, deadline)
   orders.shift()
 
   // The payment window of 900,000 ms counts from the first run, and 300,001 ms of it have passed.

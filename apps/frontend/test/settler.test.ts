@@ -298,3 +298,10 @@ t.test('an update that is withheld, or is for an unknown order, writes nothing',
   t.strictSame(await settler.update(1, () => null), before)
   t.equal(await settler.update(2, ({ payment }) => ({ payment })), null)
 })
+
+t.test("an order from the Register or the API isn't taken for one of the online store's", async t => {
+  const { shop } = await setUpSale()
+  await shop.run({ type: 'product', name: 'Cap', price: 10, quantity: 1 })
+  await shop.run({ type: 'order', lines: [{ name: 'Cap', quantity: 1 }] })
+  t.strictSame([(await shop.orders.find(1))?.number, await shop.orders.find(2)], [1, null])
+})

@@ -62,6 +62,7 @@ t.test(
   async t => {
     const { clock, payments, server } = setUp()
     const pending = { isTest: false, pendingRefunds: 1 }
+    clock.now = Date.UTC(2027, 0, 1)
     await server.dropFinishedIfDue()
 
     for (const number of [1, 2, 3, 4, 5]) await server.record(number, [held])
@@ -71,11 +72,11 @@ t.test(
     t.strictSame(listDetails(server), ['#1'])
 
     payments.set(1, { isTest: false })
-    clock.now = 59_000
+    clock.now += 59_000
     await server.dropFinishedIfDue()
     t.strictSame(listDetails(server), ['#1'])
 
-    clock.now = 60_000
+    clock.now += 1000
     await server.dropFinishedIfDue()
     t.strictSame(server.alerts, [])
   },
