@@ -657,3 +657,16 @@ t.test('a reservation that is overdue has an alert, once the shop has asked Stri
   t.strictSame(listAlerts({ ...overdue, until: now + 1 }, now + 1), [])
   t.strictSame(listAlerts(createPaidOrder({}, { until: now })), [], 'a paid order reserves nothing')
 })
+
+t.test(
+  'Icelandic krónur and Ugandan shillings are refunded in whole units, although Stripe counts hundredths',
+  async t => {
+    for (const currency of ['ISK', 'UGX']) {
+      t.hasStrict(
+        describeCharge({ total: 100_000, tax: 0 } as never, currency),
+        { amount: 1000, decimals: 0 },
+        currency,
+      )
+    }
+  },
+)

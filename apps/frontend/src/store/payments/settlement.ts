@@ -8,7 +8,7 @@ import {
   wasPaid,
 } from '@bazaar/contract'
 import type { CheckoutSession, PaymentSnapshot, SessionLine } from '../stripe/types.ts'
-import { fromMinorUnits, getOrderAmount, toMinorUnits } from './amounts.ts'
+import { fromMinorUnits, getOrderAmount, getRefundDecimals, toMinorUnits } from './amounts.ts'
 import { decideRefund, syncRefunds } from './refund-settlement.ts'
 import type { SettlementAction, SettlementContext, StoreOrder } from './settlement-types.ts'
 
@@ -111,8 +111,7 @@ export function describeCharge(
     intentId: intentId ?? undefined,
     amount: fromMinorUnits(total, currency),
     currency,
-    // Stripe refunds whole hundredths even in currencies with three decimals.
-    decimals: toMinorUnits(1, currency) === 1 ? 0 : 2,
+    decimals: getRefundDecimals(currency),
     tax: tax > 0 ? fromMinorUnits(tax, currency) : undefined,
   }
 }
