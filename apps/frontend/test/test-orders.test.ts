@@ -2,7 +2,9 @@ import t from 'tap'
 import { assertShape } from '../../../test/support/assert-shape.ts'
 import { refusal } from '../../../test/support/mocks/stripe-api/errors.ts'
 import { openShop } from '../../../test/support/payment-simulation/open-shop.ts'
+import { TestOrders } from '../src/store/payments/test-orders.ts'
 import { StripeGateway } from '../src/store/stripe/gateway.ts'
+import { FakeRecords } from './fixtures/fake-records.ts'
 
 /** A shop with seven mugs and a test key. `voidWhenLive` hasn't been called, as in an older release. */
 async function openTestShop() {
@@ -121,4 +123,9 @@ t.test('open test checkouts are closed before the store goes live, if Stripe res
   mock.requests.length = 0
   await expire()
   assertShape(t, mock.requests, [{ path: `/v1/checkout/sessions/${page}/expire`, status: 200 }])
+})
+
+t.test('a store without an API key has nothing to void', async t => {
+  const testOrders = new TestOrders({ account: { stripe: null }, records: new FakeRecords() } as never)
+  await t.resolves(testOrders.voidIfDue())
 })
