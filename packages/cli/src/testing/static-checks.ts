@@ -20,15 +20,20 @@ const checkTypes = (name: string, ...projects: string[]): StaticCheck => ({
 const linters: readonly StaticCheck[] = [
   { name: 'lint and format', command: 'biome', args: ['check', '--error-on-warnings', '.'] },
   { name: 'dead code', command: 'knip', args: [] },
-  { name: 'browser support', command: process.execPath, args: ['bin/check-browsers.js'] },
 ]
 
-/** The types of `infra` need the AWS tools, so they belong to the slow tier. */
+const browserCheck: StaticCheck = {
+  name: 'browser support',
+  command: process.execPath,
+  args: ['bin/check-browsers.js'],
+}
+
+/** The slow tier has the types of `infra`, which need the AWS tools, and the check of browser support, which is slow. */
 export const staticChecksByTier: Readonly<Record<TestTier, readonly StaticCheck[]>> = {
   unit: [checkTypes('types', '.', 'tools/test'), ...linters],
   quick: [checkTypes('types', '.', 'tools/test'), ...linters],
-  slow: [checkTypes('infra types', 'infra')],
-  all: [checkTypes('types', '.', 'tools/test', 'infra'), ...linters],
+  slow: [checkTypes('infra types', 'infra'), browserCheck],
+  all: [checkTypes('types', '.', 'tools/test', 'infra'), ...linters, browserCheck],
 }
 
 /** Runs a check, and reports it as a test file with one test. */
