@@ -13,6 +13,7 @@ import {
 } from '@bazaar/data-directory'
 import * as fc from 'fast-check'
 import t, { type Test } from 'tap'
+import { setNow } from '../../../test/support/set-now.ts'
 import { createTempDirectory } from '../../../test/support/temp-directory.ts'
 import { waitFor } from '../../../test/support/wait.ts'
 import { AccessControl, type SharedAccess } from '../src/auth/access-control.ts'
@@ -45,7 +46,7 @@ async function startServer(time: { now: number }) {
 
 function stopClock(t: Test) {
   const time = { now: Date.now() }
-  t.intercept(Date, 'now', { value: () => time.now })
+  setNow(t, () => time.now)
   return time
 }
 

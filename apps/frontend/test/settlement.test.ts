@@ -1,4 +1,4 @@
-import type { OrderPayment, PaymentUpdate } from '@bazaar/contract'
+import { calculateReturnedValue, type OrderPayment, type PaymentUpdate } from '@bazaar/contract'
 import t from 'tap'
 import { asJson } from '../../../test/support/as-json.ts'
 import { getOrderAlerts } from '../src/store/payments/order-alerts.ts'
@@ -658,15 +658,10 @@ t.test('a reservation that is overdue has an alert, once the shop has asked Stri
   t.strictSame(listAlerts(createPaidOrder({}, { until: now })), [], 'a paid order reserves nothing')
 })
 
-t.test(
-  'Icelandic krónur and Ugandan shillings are refunded in whole units, although Stripe counts hundredths',
-  async t => {
-    for (const currency of ['ISK', 'UGX']) {
-      t.hasStrict(
-        describeCharge({ total: 100_000, tax: 0 } as never, currency),
-        { amount: 1000, decimals: 0 },
-        currency,
-      )
-    }
-  },
-)
+t.test('Icelandic krónur and Ugandan shillings are refunded in whole units', async t => {
+  for (const currency of ['ISK', 'UGX']) {
+    const payment = { ...describeCharge({ total: 250_000, tax: 0 } as never, currency), lineTotals: [2500] }
+    const lines = [{ name: 'Mug', price: 1000, quantity: 3, returned: 1 }]
+    t.equal(calculateReturnedValue({ lines, payment } as never), 833, currency)
+  }
+})

@@ -1,5 +1,6 @@
 import './fixtures/browser-globals.ts'
 import t from 'tap'
+import { setNow } from '../../../test/support/set-now.ts'
 import { waitFor } from '../../../test/support/wait.ts'
 import { hasPendingRequest, outboxNotices, resumeOutbox, sendMutation, sendOrder } from '../src/admin/state/outbox.ts'
 import { accessToken, getStorageKey, safeSessionStorage } from '../src/shared/storage.ts'
@@ -14,7 +15,7 @@ const unavailable = () => createFailure('UNAVAILABLE', {}, 503)
 let now = 0
 
 t.beforeEach(t => {
-  t.intercept(Date, 'now', { value: () => now })
+  setNow(t, () => now)
   outboxNotices.value = []
   accessToken.value = 'token-of-anna'
   openAdmin({ by: 'anna' })

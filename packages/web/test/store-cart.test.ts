@@ -1,6 +1,7 @@
 import { assertShape } from '../../../test/support/assert-shape.ts'
 import './fixtures/browser-globals.ts'
 import t from 'tap'
+import { setNow } from '../../../test/support/set-now.ts'
 import { getStorageKey, safeLocalStorage } from '../src/shared/storage.ts'
 import { addLinkProblem, followAddLink } from '../src/storefront/checkout/add-link.ts'
 import { beginCheckout, cartMessage, checkoutStatus } from '../src/storefront/checkout/begin-checkout.ts'
@@ -375,7 +376,7 @@ t.test('stock is polled with its ETag, and only a new response is reported', asy
 t.test("the store's clock follows the server's, and ignores a Date header that is missing or close", async t => {
   const wait = showTab(t)
   const now = Date.parse('2027-01-01T12:00:00Z')
-  t.intercept(Date, 'now', { value: () => now })
+  setNow(t, () => now)
   const intervals = t.capture(globalThis, 'setInterval')
   t.teardown(() => {
     storeTime.value = null
