@@ -14,7 +14,7 @@ export function readCdkSettings(): [user: CdkSettings, project: CdkSettings] {
   return [readSettingsFile(join(homedir(), '.cdk.json')), readSettingsFile(projectFile)]
 }
 
-/** Leaves the context keys from the command line, which a globally installed `cdk` doesn't list separately. */
+/** Keeps only the context keys from the command line, which a globally installed `cdk` doesn't list separately. */
 export function omitSavedKeys(keys: readonly string[]): string[] {
   const contexts = [readCdkContext(), ...readCdkSettings().map(({ context }) => context)]
   return keys.filter(key => contexts.every(context => context?.[key] === undefined))

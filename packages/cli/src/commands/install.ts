@@ -59,8 +59,8 @@ export function runInstaller(command: string, args: readonly string[]): number |
 
 /**
  * Returns the `pnpm@VERSION` to install with. A change of the major version recreates node_modules, which has a running
- * shop's Node.js. So if another major version (10 or later) made node_modules, it replaces the pinned one. The launcher
- * chooses the same way.
+ * shop's Node.js. So if another major version (10 or later) made node_modules, that version is used instead of the
+ * pinned one. The launcher chooses the same way.
  */
 export function choosePnpm(root: string): string {
   const manifest: { packageManager: string } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))

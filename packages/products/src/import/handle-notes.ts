@@ -6,8 +6,8 @@ import type { SelectedRow } from '../table/select-rows.ts'
 import type { ProductTable } from '../table/table.ts'
 
 /**
- * A handle has no capitals or spaces. Unlike a label such as `9.5`, it has a lowercase letter or digits joined by
- * a hyphen.
+ * A handle has no capitals or spaces. It also has a lowercase letter or a hyphen between digits, so a size such as
+ * `9.5` isn't one.
  */
 const handlePattern = /^(?=.*(?:\p{Ll}|\d-\d))[^\p{Lu}\s]+$/u
 

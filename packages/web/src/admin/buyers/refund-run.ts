@@ -72,7 +72,7 @@ const createUnconfirmedError = ({ number }: OrderDetails): ApiRequestError =>
   new ApiRequestError(
     'INVALID',
     t(
-      'Stopped, because Stripe hasn’t confirmed the refund for order #{number}. Check Home for a problem with your API key.',
+      'Stopped, because Stripe hasn’t confirmed the refund for order #{number}. See whether Home shows an alert about your API key.',
       { number },
     ),
   )
