@@ -1,7 +1,6 @@
 /**
- * Does once what every test file would repeat as it starts, which takes longer than most files' tests: it bundles the
- * libraries that consist of many modules, and strips the sources' types. A test file also runs without this, as in
- * `npx tap FILE`.
+ * Bundles the large libraries and strips the sources' types once, so that each test file starts faster. A test file
+ * also runs without this, as in `npx tap FILE`.
  */
 import { existsSync, globSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { stripTypeScriptTypes } from 'node:module'
@@ -12,7 +11,7 @@ import { getBundleUrl, getStrippedUrl, testLibraries } from '../tools/build/test
 
 const root = join(import.meta.dirname, '..')
 
-/** Fastify is a CommonJS module, whose named exports a bundle has only if they're listed. */
+/** Fastify is a CommonJS module, so list here each named export that we import. */
 const fastifyEntry = "export { default, LogController } from 'fastify'"
 
 /**

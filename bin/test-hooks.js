@@ -9,8 +9,10 @@ registerHooks({
     if (context.parentURL?.includes('/node_modules/')) return next(specifier, context)
 
     if (testLibraries.has(specifier)) return { url: getBundleUrl(specifier).href, format: 'module', shortCircuit: true }
-    if (/^\..*\.ts$/.test(specifier)) return { url: new URL(specifier, context.parentURL).href, shortCircuit: true }
-    return next(specifier, context)
+
+    // The sources have no symbolic links, so this skips Node's slower lookup. Node.js still reports a missing file.
+    const url = /^\..*\.ts$/.test(specifier) ? new URL(specifier, context.parentURL) : null
+    return url !== null && existsSync(url) ? { url: url.href, shortCircuit: true } : next(specifier, context)
   },
 
   load(url, context, next) {
