@@ -9,7 +9,7 @@ import { DeployError } from './error.ts'
 type CdkSettings = Record<string, unknown> & { context?: Record<string, unknown> }
 
 /** Returns the user's settings and then the project's, which take precedence. */
-export function readCdkSettings(): [user: CdkSettings, project: CdkSettings] {
+export function readCdkSettings(): CdkSettings[] {
   const projectFile = fileURLToPath(new URL('../../cdk.json', import.meta.url))
   return [readSettingsFile(join(homedir(), '.cdk.json')), readSettingsFile(projectFile)]
 }
@@ -22,7 +22,7 @@ export function omitSavedKeys(keys: readonly string[]): string[] {
 
 /** Leaves out the context keys that are set only in ~/.cdk.json. */
 export function omitUserKeys(keys: readonly string[]): string[] {
-  const [user, project] = readCdkSettings()
+  const [user = {}, project = {}] = readCdkSettings()
   const projectContext = { ...project.context, ...readCdkContext() }
   return keys.filter(key => user.context?.[key] === undefined || projectContext[key] !== undefined)
 }
