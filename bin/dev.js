@@ -8,7 +8,7 @@ import { once } from 'node:events'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
-import { ClusterError, connectCluster, getServiceName } from '@bazaar/cluster'
+import { ClusterError, getServiceName } from '@bazaar/cluster'
 import { context } from 'esbuild'
 import { createLocalSignInLink } from '../packages/cli/src/sign-in/create-link.ts'
 import { terminationSignals } from '../packages/cli/src/terminal/signals.ts'
@@ -135,15 +135,12 @@ async function restartStaleProcesses(cluster) {
   const stale = new Set(staleServices)
   staleServices.clear()
 
-  // Unlike `cluster`, this client keeps waiting for a process that starts slowly, as `bazaar restart` does.
-  const control = connectCluster(cluster.data)
-
   for (const { name, state } of (await cluster.status()).processes) {
     // The supervisor keeps starting a process that has crashed, so that one gets the new bundle by itself.
     if (state === 'down' || !stale.has(getServiceName(name))) continue
 
     try {
-      await control.restart(name)
+      await cluster.restart(name)
       console.log(`${name} restarted`)
     } catch (error) {
       // Ctrl-C stops the supervisor in the middle of a restart, which isn't a failure.

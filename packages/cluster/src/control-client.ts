@@ -1,23 +1,17 @@
 import { once } from 'node:events'
 import { get } from 'node:http'
 import { resolve } from 'node:path'
-import { pollUntil } from '@bazaar/contract'
 import { pathExists, socketPath } from '@bazaar/data-directory'
 import { type ActionRunner, actionTimeoutMs, type ClusterControl, createClusterControl } from './control.ts'
 import { controlSocketName, listReplicaDirectories, nodeControlSocketName, nodeFilePath } from './data-directory.ts'
 import { ClusterError, type ControlError } from './errors.ts'
 import { formatShopCommand } from './shell.ts'
-import { calculateReadyTimeoutMs, createStartupTimeout, readProcStat } from './startup-timeout.ts'
+import { allowSlowStarts } from './slow-start.ts'
+import { readProcStat } from './startup-timeout.ts'
 import { type SupervisorStatus, sendProcessRequest } from './status.ts'
-
-/** A starting process is considered hung if it uses no CPU time for this long. */
-const maxIdleMs = 5000
 
 /** The timeout of the shop-wide restart lock. It covers both waiting for the lock and holding it. */
 const restartLockTimeoutMs = 60 * 60_000
-
-/** Matches the supervisor's error for a process that is still starting when `startTimeoutMs` runs out. */
-const stillStartingPattern = /^(\S+) is starting \d+ ms after its start$/
 
 /** The connection errors that mean that no supervisor is running. */
 const notRunningCodes = ['ENOENT', 'ENOTDIR', 'ECONNREFUSED']
@@ -28,21 +22,10 @@ const notRunningCodes = ['ENOENT', 'ENOTDIR', 'ECONNREFUSED']
  */
 export function connectCluster(path: string): ClusterControl {
   const dataDir = resolve(path)
-  const runRemoteAction = createRemoteActionRunner(dataDir, controlSocketName)
+  const runAction = createRemoteActionRunner(dataDir, controlSocketName)
+  const control = createClusterControl(() => fetchSupervisorStatus(dataDir), runAction)
 
-  const runAction: ActionRunner = async (action, name, keepDown) => {
-    try {
-      return await runRemoteAction(action, name, keepDown)
-    } catch (error) {
-      const startingName = stillStartingPattern.exec((error as Error).message)?.[1]
-      if (startingName === undefined) throw error
-
-      await waitForSlowStart(dataDir, startingName)
-      return startingName
-    }
-  }
-
-  return createClusterControl(() => fetchSupervisorStatus(dataDir), runAction)
+  return allowSlowStarts(control, dataDir)
 }
 
 async function fetchSupervisorStatus(dataDir: string): Promise<SupervisorStatus> {
@@ -55,32 +38,6 @@ function findSupervisorPid({ processes }: SupervisorStatus): number {
   const child = processes.find(({ pid }) => pid !== null)
   const [, , parentPid] = readProcStat(child?.pid ?? null)
   return Number(parentPid)
-}
-
-/** Keeps waiting after the supervisor's start timeout, because a replica may need longer to replay a large log. */
-async function waitForSlowStart(dataDir: string, name: string): Promise<void> {
-  const findProcess = ({ processes }: SupervisorStatus) => processes.find(process => process.name === name)
-  const status = await fetchSupervisorStatus(dataDir)
-  const initial = findProcess(status)
-
-  // A process counts as hung if its CPU time stops growing. CPU time can't be read for a process on another node, so
-  // elapsed time stands in for it, and only the overall time limit applies.
-  const startedAtMs = performance.now()
-  const isLocal = initial?.machine === status.machine
-  const getCpuTimeMs = isLocal ? undefined : () => performance.now() - startedAtMs
-  const timeoutMs = calculateReadyTimeoutMs(dataDir, listReplicaDirectories(dataDir))
-  const hasTimedOut = createStartupTimeout(() => timeoutMs, maxIdleMs, getCpuTimeMs)
-
-  const outcome = await pollUntil(async () => {
-    const current = findProcess(await fetchSupervisorStatus(dataDir))
-    if (current === undefined || current.pid !== initial?.pid) return 'died'
-    if (current.state === 'up') return 'up'
-    return hasTimedOut([current]) ? 'hung' : null
-  }, Number.POSITIVE_INFINITY)
-  if (outcome === 'up') return
-
-  const logsCommand = formatShopCommand(dataDir, `logs ${name}`)
-  throw new ClusterError('WRONG_STATE', `${name} ${outcome} during startup; see: ${logsCommand}`)
 }
 
 export function createRemoteActionRunner(dataDir: string, socketName: string): ActionRunner {
