@@ -95,6 +95,25 @@ t.test("a withdrawal shows its buyer's name as text, its deadline and its refund
   t.equal(await staff.locator('.figures > *').count(), 1)
 })
 
+t.test('an open report adds a new sale without reading the earlier days again', async t => {
+  const { cart } = await store.addProduct()
+  const page = await openHome(t, store.adminToken)
+  const date = new Date().toLocaleDateString('sv')
+  await page.goto(`${store.url}/shop#sales/${date.slice(0, 4)}`)
+  const online = page.getByText(/^\d+ online$/)
+  const count = Number.parseInt(await online.innerText(), 10)
+
+  // The search for lost disputes also reads earlier days, but asks for no payments until a later test loses one.
+  const starts = new Set<string | null>()
+  page.on('request', request => {
+    const query = new URL(request.url()).searchParams
+    if (query.has('payments')) starts.add(query.get('from'))
+  })
+  await buy(store, stripe, cart)
+  await page.getByText(`${count + 1} online`).waitFor()
+  t.strictSame([...starts], [date])
+})
+
 t.test('refunds that are due, missing products and disputes are listed, each order once', async t => {
   const { cart } = await store.addProduct({ quantity: 9 })
   const [canceled, waiting, disputed, lost] = [
@@ -167,21 +186,6 @@ t.test("an open Ship screen shows someone else's correction of an address", asyn
 
   await store.requestOrThrow('PUT', `/orders/${number}/address`, { name: 'After Correction' })
   await page.getByText('After Correction').first().waitFor()
-})
-
-t.test('an open report adds a new sale without reading the earlier days again', async t => {
-  const { cart } = await store.addProduct()
-  const page = await openHome(t, store.adminToken)
-  const date = new Date().toLocaleDateString('sv')
-  await page.goto(`${store.url}/shop#sales/${date.slice(0, 4)}`)
-  const online = page.getByText(/^\d+ online$/)
-  const count = Number.parseInt(await online.innerText(), 10)
-
-  const starts = new Set<string | null>()
-  page.on('request', request => starts.add(new URL(request.url()).searchParams.get('from')))
-  await buy(store, stripe, cart)
-  await page.getByText(`${count + 1} online`).waitFor()
-  t.strictSame([...starts].filter(Boolean), [date])
 })
 
 t.test('the browsers logged no errors', async t => {
