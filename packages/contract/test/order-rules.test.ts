@@ -50,6 +50,29 @@ testRule('the refund due is what was paid for the returns, less what was paid ba
   [0, { state: 'cancelled' }, { isVoid: true }],
 ])
 
+const kronur = { currency: 'ISK', decimals: 2, amount: 30, lineTotals: [25] }
+testRule('krónur and Ugandan shillings are due in whole units, up to what is left', getBalance('due'), [
+  [9, withReturns(1), kronur],
+  [9, withReturns(1), { ...kronur, currency: 'UGX' }],
+  [9, withReturns(1), { ...kronur, decimals: 0, tax: 4.84 }],
+  [9, withReturns(1), { ...kronur, decimals: 0, lineTotals: [25.5] }],
+  [8, withReturns(1), { ...kronur, decimals: 0 }],
+  [8.33, withReturns(1), { ...kronur, currency: 'EUR' }],
+  [8, { ...withReturns(2), refunded: 9 }, kronur],
+  [8, { ...withReturns(3), refunded: 17 }, kronur],
+  [25.5, withReturns(3), { ...kronur, amount: 25.5, lineTotals: [25.5] }],
+])
+
+testRule('rounding to whole units neither opens nor closes a refund that is due', getBalance('due'), [
+  [1, { ...withReturns(1), refunded: 8 }, kronur],
+  [0, { ...withReturns(1), refunded: 8.33 }, kronur],
+  [0, { ...withReturns(2), waived: 16.67 }, kronur],
+])
+
+testRule('a failed refund of krónur is owed in whole units', getBalance('failed'), [
+  [14, {}, { ...kronur, failedRefund: { total: 13.33 } }],
+])
+
 testRule('the returns of a void order are worth nothing', money.calculateReturnedValue, [
   [0, withReturns(1), { isVoid: true }],
 ])

@@ -41,6 +41,15 @@ t.test('the amount stays the same once the return is recorded', async t => {
   for (const returned of [1, 2]) t.equal(plan({ ...discounted, lines: [tickets(returned), record()] }), 25)
 })
 
+t.test('krónur are refunded in whole units', async t => {
+  const order = { paid: 72, payment: { currency: 'ISK', decimals: 2, lineTotals: [50.4, 16.6] } }
+  t.equal(plan({ ...order, lines: [tickets(), record()] }), 51)
+  t.equal(plan({ ...order, lines: [tickets(1), record()], refunded: 26 }), 25)
+  t.equal(plan({ ...order, lines: [tickets(), record(1)], refunded: 17, packed: true }), 50)
+  t.equal(plan({ ...order, lines: [tickets(2), record()], refunded: 51 }), 'refunded')
+  t.equal(plan({ ...order, lines: [tickets(), record()], refunded: 2 }), 'otherAmount')
+})
+
 t.test('a free product is taken back, and only its fee is refunded', async t => {
   t.equal(plan({ paid: 0, lines: [tickets(0, 0)] }), 0)
   t.equal(plan({ paid: 0, lines: [tickets(2, 0)], state: 'cancelled' }), 'removed')

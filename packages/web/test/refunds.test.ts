@@ -451,3 +451,22 @@ t.test("a carrier's file looks up the orders that aren't cached, a page at a tim
   t.strictSame([...otherOrders.keys()], [7, 9, 300])
   t.strictSame(requests.slice(1), [['GET /orders?after=6&limit=200'], ['GET /orders?after=299&limit=200']])
 })
+
+t.test('krónur are offered in whole units that match what is due, and add up to what was paid', async t => {
+  const payment = { currency: 'ISK', decimals: 2, amount: 3000, lineTotals: [2499.7] }
+  const quantities = new Map([['LP', 1]])
+  const getOffer = (returned: number, overrides: Partial<OrderDetails>) => {
+    const order = createOrder(payment, { lines: [{ name: 'LP', quantity: 3, price: 1000, returned }], ...overrides })
+    return {
+      item: suggestRefundAmount(order, { quantities, includesShipping: false }),
+      due: getOutstandingRefund(withReturns(order, quantities)),
+      shipping: getRefundableShipping(order),
+    }
+  }
+
+  t.strictSame(getOffer(0, {}), { item: 834, due: 834, shipping: 500 })
+  t.strictSame(getOffer(1, { refunded: 834 }), { item: 833, due: 833, shipping: 500 })
+  t.strictSame(getOffer(2, { refunded: 1667 }), { item: 833, due: 833, shipping: 500 })
+  t.strictSame(getOffer(1, { refunded: 833 }), { item: 834, due: 834, shipping: 500 })
+  t.strictSame(getOffer(1, { waived: 833.23 }), { item: 834, due: 834, shipping: 500 })
+})

@@ -61,6 +61,7 @@ type PaymentAmounts = Pick<
   OrderPayment & Pick<PaymentDetails, 'unconfirmedRefund'>,
   | 'isVoid'
   | 'amount'
+  | 'currency'
   | 'decimals'
   | 'tax'
   | 'lineTotals'
@@ -150,13 +151,22 @@ export function calculateRefundBalance(order: RefundableOrder): RefundBalance {
   const { shipping, goodwill } = sumRefundsByPurpose(order, issued)
   const returnedValue = order.state === 'cancelled' ? amount : calculateReturnedValue(order)
   const deserved = returnedValue === 0 ? 0 : sumAmounts([returnedValue, shipping, goodwill])
-  const due = Math.max(0, sumAmounts([getUnpaid(deserved), -(order.waived ?? 0)]))
+  const toPayable = (owed: number): number => Math.min(roundUpRefund(Math.max(0, owed), payment), refundable)
+  const due = toPayable(sumAmounts([getUnpaid(deserved), -(order.waived ?? 0)]))
   if (failedRefund === undefined || getUnpaid(failedRefund.total) === 0) return { refundable, due, failed: 0 }
 
   // A refund that Stripe has yet to confirm hasn't failed.
   const unconfirmed = (payment.refundAttempt ?? payment.unconfirmedRefund)?.amount ?? 0
   const missing = Math.min(sumAmounts([failedRefund.total, -issued]), refundable)
-  return { refundable, due, failed: Math.max(0, sumAmounts([missing, -unconfirmed])) }
+  return { refundable, due, failed: toPayable(sumAmounts([missing, -unconfirmed])) }
+}
+
+/** Stripe counts these currencies in hundredths, but accepts only whole units. */
+export const isWholeUnitCurrency = (currency?: string): boolean => currency === 'ISK' || currency === 'UGX'
+
+/** Makes a refund whole if Stripe requires that. Rounding up never changes whether an order is owed something. */
+export function roundUpRefund(amount: number, payment: RefundableOrder['payment']): number {
+  return isWholeUnitCurrency(payment?.currency) ? Math.ceil(amount) : amount
 }
 
 /** The share `part / whole` of an amount, rounded to whole minor units. */

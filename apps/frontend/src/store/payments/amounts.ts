@@ -1,15 +1,12 @@
-import type { LoggedOrder } from '@bazaar/contract'
+import { isWholeUnitCurrency, type LoggedOrder } from '@bazaar/contract'
 
 // At Stripe, all other currencies have two decimals (https://docs.stripe.com/currencies).
 const zeroDecimalCurrencies = new Set('BIF CLP DJF GNF JPY KMF KRW MGA PYG RWF VND VUV XAF XOF XPF'.split(' '))
 const threeDecimalCurrencies = new Set(['BHD', 'JOD', 'KWD', 'OMR', 'TND'])
 
-/** Stripe counts these in hundredths, but accepts only whole units. */
-const wholeUnitCurrencies = new Set(['ISK', 'UGX'])
-
 /** How many decimals a refund can have. Stripe refunds whole hundredths even in currencies with three decimals. */
 export function getRefundDecimals(currency: string): number {
-  return zeroDecimalCurrencies.has(currency) || wholeUnitCurrencies.has(currency) ? 0 : 2
+  return zeroDecimalCurrencies.has(currency) || isWholeUnitCurrency(currency) ? 0 : 2
 }
 
 /** Converts an amount to minor units, such as cents. With three decimals, Stripe needs the last digit to be 0. */

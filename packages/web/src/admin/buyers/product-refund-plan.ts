@@ -1,6 +1,12 @@
 /** Decides what refunding a product means for one of its orders. It needs only the order, so a run can be repeated. */
 import type { OrderDetails, OrderLine } from '@bazaar/contract'
-import { calculateReturnedValue, sumAmounts, sumIssuedRefunds, sumRefundsByPurpose } from '@bazaar/contract/api/money'
+import {
+  calculateReturnedValue,
+  isWholeUnitCurrency,
+  sumAmounts,
+  sumIssuedRefunds,
+  sumRefundsByPurpose,
+} from '@bazaar/contract/api/money'
 import { getHoldReason, hasOpenWithdrawal } from '@bazaar/contract/api/order-status'
 import { isOnlineOrder, isPaidThroughStripe, isRegisterOrder } from '../orders/order-helpers.ts'
 import { isRefundUnderway } from '../orders/order-status.ts'
@@ -73,7 +79,7 @@ export function planProductRefund(order: OrderDetails, skus: readonly string[]):
 
   const reason = findSpecialCase(order)
   if (reason !== null) return { status: 'review', reason }
-  if (!listUnrefundedValues(order, skus).has(due)) return { status: 'review', reason: 'otherAmount' }
+  if (!isProductValue(order, skus, due)) return { status: 'review', reason: 'otherAmount' }
 
   // If the other items were free, this is a full refund. The shop would then cancel the order, and restock them.
   const cancelsOtherItems = hasOtherItems && amount > 0 && amount === refundable && order.packed !== true
@@ -107,6 +113,13 @@ function findSpecialCase(order: OrderDetails): ReviewReason | null {
   if (order.payment.mismatch !== undefined) return 'mismatch'
   if (sumRefundsByPurpose(order, sumIssuedRefunds(order)).goodwill > 0) return 'goodwill'
   return order.waived ? 'settled' : null
+}
+
+/** If refunds must be whole, an earlier one may already have paid the fraction, so either neighbor matches. */
+function isProductValue(order: OrderDetails, skus: readonly string[], amount: number): boolean {
+  const values = listUnrefundedValues(order, skus)
+  if (!isWholeUnitCurrency(order.payment?.currency)) return values.has(amount)
+  return [...values].some(value => Math.abs(value - amount) < 1)
 }
 
 /** What the product's unrefunded units may cost. An order doesn't record which of its returned units were refunded. */

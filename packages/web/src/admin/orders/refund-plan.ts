@@ -4,6 +4,7 @@ import {
   calculateRefundBalance,
   calculateReturnedValue,
   emptyRefundBalance,
+  roundUpRefund,
   sumAmounts,
   sumIssuedRefunds,
   sumRefundsByPurpose,
@@ -54,8 +55,13 @@ export function withReturns(order: OrderDetails, quantities: Quantities): OrderD
 
 /** What is left to pay for the selected units. It is a difference of totals, so that no cent is lost to rounding. */
 function getItemsValue(order: OrderDetails, quantities: Quantities): number {
-  const withSelected = calculateReturnedValue(withReturns(order, quantities))
-  return Math.max(0, sumAmounts([withSelected, -calculateReturnedValue(order), -getAdvance(order)]))
+  const withSelected = getRefundForReturns(withReturns(order, quantities))
+  return Math.max(0, sumAmounts([withSelected, -getRefundForReturns(order), -getAdvance(order)]))
+}
+
+/** What all returns so far entitle the customer to, less what was settled without a refund. */
+function getRefundForReturns(order: OrderDetails): number {
+  return roundUpRefund(sumAmounts([calculateReturnedValue(order), -(order.waived ?? 0)]), order.payment)
 }
 
 /** What has been refunded since an open withdrawal for items that are still on their way back. */
@@ -67,7 +73,7 @@ function getAdvance(order: OrderDetails): number {
   const sumOnTop = (total: number) => sumAmounts(Object.values(sumRefundsByPurpose(order, total)))
 
   // Shipping and goodwill come on top of the items, before the withdrawal and after it.
-  const forReturns = sumAmounts([calculateReturnedValue(order), -(order.waived ?? 0)])
+  const forReturns = getRefundForReturns(order)
   const earlier = sumAmounts([paidBackBeforeWithdrawal, -sumOnTop(Math.min(paidBackBeforeWithdrawal, promised))])
   return Math.max(0, sumAmounts([promised, chargedBack, -sumOnTop(promised), -Math.max(forReturns, earlier)]))
 }
@@ -78,7 +84,7 @@ export function getRefundableShipping(order: OrderDetails, quantities: Quantitie
   const promised = sumAmounts([sumIssuedRefunds(order), getOwedAmount(order)])
   const { goodwill } = sumRefundsByPurpose(order, promised)
   const left = sumAmounts([getRefundableAmount(order), -getOwedAmount(order)])
-  const leftAfterItems = sumAmounts([left, goodwill, -itemsValue, -(order.waived ?? 0)])
+  const leftAfterItems = roundUpRefund(sumAmounts([left, goodwill, -itemsValue, -(order.waived ?? 0)]), order.payment)
 
   // The money for the selected items may fill the place of a failed refund of shipping, which is then due again.
   const { shipping } = sumRefundsByPurpose(order, sumAmounts([promised, getItemsValue(order, quantities)]))
@@ -88,7 +94,8 @@ export function getRefundableShipping(order: OrderDetails, quantities: Quantitie
 
 function getPaidFees(order: OrderDetails): number {
   const lines = order.lines.map(line => ({ ...line, returned: line.quantity }))
-  return sumAmounts([order.payment?.amount ?? order.total, -calculateReturnedValue({ ...order, lines })])
+  const itemsValue = roundUpRefund(calculateReturnedValue({ ...order, lines }), order.payment)
+  return sumAmounts([order.payment?.amount ?? order.total, -itemsValue])
 }
 
 /** A refund that names no items, such as one in Stripe's Dashboard, counts toward shipping first. */
