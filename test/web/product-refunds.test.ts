@@ -358,6 +358,8 @@ t.test('one variant is refunded, and the result has what is pending, unpaid, or 
   await click(page, 'Refund €60.00')
 
   await page.getByText('1 refund is pending. Your Stripe balance may be too low.').waitFor()
+  t.equal(await readResult(page), 'Refunded €30.00 in 1 order.')
+  t.equal(await page.getByText('This amount includes pending refunds.').count(), 1)
   t.strictSame([both, changed].map(listRefunds), [[3000], [500]])
   t.match(await readRows(page, 'Needs a look').then(String), 'a different amount is owed')
   t.strictSame(await readRows(page, 'Not paid yet'), [
@@ -440,6 +442,7 @@ t.test("the run goes on after a refusal, lists it with Stripe's reason, and does
   const page = await openPreview(t, sku)
   await confirm(page)
   t.equal(await readResult(page), 'Refunded €120.00 in 4 orders.')
+  t.equal(await page.getByText('This amount includes pending refunds.').count(), 0)
   t.equal(await page.getByText('Stripe refused 1 refund.').count(), 1)
   t.strictSame(await readRows(page, 'Needs a look'), [
     `#${orders[0].number} Kim A refund failed. Stripe’s message: “This payment is too old.”`,

@@ -1,5 +1,6 @@
 import './fixtures/browser-globals.ts'
 import t from 'tap'
+import { summarizeRefunds } from '../src/admin/buyers/product-orders.ts'
 import { planProductRefund } from '../src/admin/buyers/product-refund-plan.ts'
 
 const tickets = (returned = 0, price = 30) => ({ name: 'TICKET', price, quantity: 2, returned })
@@ -100,4 +101,20 @@ t.test('any other order is left alone, with the reason', async t => {
   ] as const
 
   for (const [reason, order] of cases) t.equal(plan(order), reason)
+})
+
+t.test('the result of a run includes its own pending refunds, and says so', async t => {
+  const rows = [
+    { order: { number: 1, payment: { pendingRefunds: 30 } }, plan: { status: 'done' } },
+    { order: { number: 2, payment: {} }, plan: { status: 'done' } },
+    { order: { number: 3, payment: {} }, plan: { status: 'review' } },
+  ]
+  const summarize = (...numbers: number[]) => {
+    const finished = numbers.map(number => ({ order: { number }, plan: { status: 'ready', amount: 30 } }))
+    return summarizeRefunds(finished as never, rows as never)
+  }
+
+  t.strictSame(summarize(1), { amount: 30, orderCount: 1, includesPending: true, pendingCount: 1 })
+  t.strictSame(summarize(1, 2, 3), { amount: 60, orderCount: 2, includesPending: true, pendingCount: 1 })
+  t.strictSame(summarize(2), { amount: 30, orderCount: 1, includesPending: false, pendingCount: 1 })
 })

@@ -58,3 +58,18 @@ export const listOrderNumbers = (rows: readonly ProductOrder[]): number[] => row
 
 export const sumPlannedRefunds = (rows: readonly ProductOrder[]): number =>
   sumAmounts(rows.map(({ plan }) => (plan.status === 'ready' ? plan.amount : 0)))
+
+/** What a run has refunded, given the orders as they are now. A pending refund counts, since it has been issued. */
+export function summarizeRefunds(finished: readonly ProductOrder[], rows: readonly ProductOrder[]) {
+  const done = selectByStatus(rows, 'done')
+  const doneNumbers = new Set(listOrderNumbers(done))
+  const pending = new Set(listOrderNumbers(done.filter(({ order }) => order.payment?.pendingRefunds)))
+  const refunded = finished.filter(({ order }) => doneNumbers.has(order.number))
+
+  return {
+    amount: sumPlannedRefunds(refunded),
+    orderCount: refunded.length,
+    includesPending: sumPlannedRefunds(refunded.filter(({ order }) => pending.has(order.number))) > 0,
+    pendingCount: pending.size,
+  }
+}

@@ -9,10 +9,9 @@ import { Notice } from '../ui/layout.tsx'
 import {
   fetchProductOrders,
   hasLeftShop,
-  listOrderNumbers,
   type ProductOrder,
   selectByStatus,
-  sumPlannedRefunds,
+  summarizeRefunds,
 } from './product-orders.ts'
 import { RefundRows } from './refund-rows.tsx'
 import type { RefundRunResult } from './refund-run.ts'
@@ -38,11 +37,7 @@ export function RefundResult({ outcome, skus }: { outcome: ProductRefundOutcome;
   }
   if (rows === null) return <p class="quiet">{t('Loading orders…')}</p>
 
-  const done = selectByStatus(rows, 'done')
-  const complete = new Set(listOrderNumbers(done.filter(({ order }) => !order.payment?.pendingRefunds)))
-  const pendingCount = done.length - complete.size
-  const refunded = finished.filter(({ order }) => complete.has(order.number))
-  const amount = formatCurrency(sumPlannedRefunds(refunded))
+  const { amount, orderCount, includesPending, pendingCount } = summarizeRefunds(finished, rows)
   const isLeftOut = (row: ProductOrder) => !includesShipped && hasLeftShop(row)
   const included = rows.filter(row => !isLeftOut(row))
   const shipped = rows.filter(row => isLeftOut(row) && row.plan.status !== 'done')
@@ -52,7 +47,8 @@ export function RefundResult({ outcome, skus }: { outcome: ProductRefundOutcome;
   return (
     <>
       <p role="status">
-        <b>{t('Refunded {amount} in {count} orders.', { amount, count: refunded.length })}</b>{' '}
+        <b>{t('Refunded {amount} in {count} orders.', { amount: formatCurrency(amount), count: orderCount })}</b>{' '}
+        {includesPending && `${t('This amount includes pending refunds.')} `}
         {sentMessage && t('{count} orders get your message.', { count: sentMessage.sentCount })}
       </p>
       {[...new Set(errors.flatMap(getErrorMessages))].map(message => (
