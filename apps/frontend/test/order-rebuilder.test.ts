@@ -119,6 +119,26 @@ t.test("a lost live payment's alert stays, and a test payment's ends, when the s
   }
 })
 
+t.test("a lost payment's alert outlasts another account's key, and the right key rebuilds its order", async t => {
+  const { world, mock, buy, reconcile, openUnloggedSession, listAccountAlerts } = await openShop()
+  mock.pay(await openUnloggedSession({ order: '12' }, { lines: [vase] }))
+  await reconcile()
+
+  // No search of Stripe's lists reaches a payment that is this old, and has a newer one after it.
+  await world.clock.advance(40 * dayMs)
+  await buy('newer')
+  await reconcile()
+
+  world.apiKey = world.stripe.otherAccountKey
+  await reconcile()
+  const alerts = listAccountAlerts().filter(({ cause }) => cause === 'order-missing')
+  assertShape(t, alerts, [{ amount: 80, since: /^2027-01-01/ }])
+
+  world.apiKey = 'sk_live_simulation'
+  await world.shop.deliver('vase', 1)
+  t.strictSame([await reconcile(), listAccountAlerts()], [{ checked: 1, updated: 0, rebuilt: 1 }, []])
+})
+
 t.test('a lost order is rebuilt with its refund and its buyer', async t => {
   const { world, mock, send, catchUp, openUnloggedSession } = await openShop()
   mock.refund(mock.pay(await openUnloggedSession(), { name: 'Anna Adler' }).id, { amount: 500 })

@@ -90,8 +90,10 @@ export class OrderRebuilder {
     const { account, orders, settler, positions, wallClock } = this.#deps
     const snapshot = await stripe.readPayment(sessionId, false)
 
-    // A test key can't see live payments, which are still owed.
-    if (snapshot === null && stripe.isTest) return false
+    // A missing payment is still owed, because the key may be a test key or another account's. Only a test payment is
+    // dropped, once the store is live.
+    const isObsoleteTest = !stripe.isTest && sessionId.startsWith('cs_test_')
+    if (snapshot === null && !isObsoleteTest) return false
 
     // This server is about to restart. Until it has caught up again, a rebuilt order would hide older losses.
     if (await positions.hasNewDataLoss()) throw new BazaarError('NO_QUORUM', 'the database has just lost data')
