@@ -120,6 +120,21 @@ t.test('everything that the shop still has can be refunded', async t => {
   }
 })
 
+t.test('only a request that asks for more money replaces a failed refund', async t => {
+  const failedRefund = { total: 15, reason: 'declined', since: 0 }
+  const rows: [Scenario, refunded: number, expected: object | undefined][] = [
+    [{ total: 0 }, 0, failedRefund],
+    [{ total: 0, cancel: true }, 0, failedRefund],
+    [{ total: 5, cancel: true }, 5, failedRefund],
+    [{ total: 5.01 }, 5, undefined],
+  ]
+
+  for (const [request, refunded, expected] of rows) {
+    const { update, reason } = await refund({ ...request, payment: { refunded, failedRefund } })
+    t.strictSame([reason, update?.payment.failedRefund], [undefined, expected], JSON.stringify(request))
+  }
+})
+
 t.test('a second request can raise a waiting refund, but not lower it', async t => {
   const payment = { refundRequest: { total: 10, by: 'owner' } }
   for (const total of [5, 10])

@@ -86,7 +86,7 @@ export class Refunds {
     }
 
     const { failedRefund } = finished.payment
-    if (failedRefund !== undefined) {
+    if (failedRefund !== undefined && request.total > 0) {
       const outcome = request.cancel ? 'the refund failed, but the order stays canceled' : 'the refund failed'
       throw new BazaarError('INVALID', `${outcome}: ${failedRefund.reason}`)
     }
@@ -114,6 +114,9 @@ export class Refunds {
     const refundRequest = earlier !== undefined && earlier.total >= total ? earlier : { total, by }
     const isReleased = release && isRefundAttemptStale(payment, this.#deps.wallClock())
 
+    // A request that asks for no more money doesn't replace a failed refund, and neither does releasing another one.
+    const replacesFailure = !isReleased && total > sumIssuedRefunds(order)
+
     // An older release would also send what staff have paid back. The amount isn't certain until Stripe has been read,
     // but even a 0 needs the log format that locks such a release out, or else this request is refused.
     const mayFollowOutsideRefund = (order.refunded ?? 0) > (payment.refunded ?? 0)
@@ -124,8 +127,7 @@ export class Refunds {
         ...payment,
         refundRequest,
         refundAttempt: isReleased ? undefined : payment.refundAttempt,
-        // A released refund isn't the seller's answer to another one that has failed since.
-        failedRefund: isReleased ? payment.failedRefund : undefined,
+        failedRefund: replacesFailure ? undefined : payment.failedRefund,
       },
       change: cancel && state !== 'cancelled' ? { state: 'cancelled', restock: packed !== true } : undefined,
       refundPurposes: addRefundPurposes(order, total, request),
