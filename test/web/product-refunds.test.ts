@@ -203,6 +203,10 @@ t.test('the screen lists the buyers by name, and prints a guest list for the cho
   await store.refund(zoe.number, { total: 30 })
   await store.requestOrThrow('PATCH', `/orders/${adam.number}`, { packed: true })
   await store.refund(ben.number, { total: 30 })
+  const yuri = await order({ [standing]: 1 }, 'Post', { name: 'Yuri' })
+  await store.requestOrThrow('PATCH', `/orders/${yuri.number}`, { packed: true })
+  stripe.closeDispute(stripe.openDispute(yuri.page).id, 'lost')
+  await store.reconcile()
 
   const cart = { lines: [{ name: standing, quantity: 1 }], delivery: 'Door' }
   const [debit, canceledDebit, open] = [
@@ -222,10 +226,11 @@ t.test('the screen lists the buyers by name, and prints a guest list for the cho
   const readTexts = async (selector: string) =>
     (await page.locator(selector).allInnerTexts()).map(text => text.replaceAll(/\s+/g, ' ').trim())
 
-  await page.getByText('4 orders · 7 units').waitFor()
+  await page.getByText('5 orders · 8 units').waitFor()
   t.strictSame(await readTexts('.buyer-orders li'), [
     `#${adam.number} adam 2 × Seated Shipped`,
     `#${debit.number} Émile 1 × Standing Payment pending`,
+    `#${yuri.number} Yuri 1 × Standing Lost dispute`,
     `#${zoe.number} Zoe 2 × Standing · 1 × Seated To prepare`,
     `#${reserved.number} Walk-in customer 1 × Standing Unpaid`,
     `#${open.number} Online customer 1 × Standing In checkout`,
@@ -233,11 +238,12 @@ t.test('the screen lists the buyers by name, and prints a guest list for the cho
   ])
 
   await page.getByLabel('Seated').uncheck()
-  await page.getByText('3 orders · 4 units').waitFor()
+  await page.getByText('4 orders · 5 units').waitFor()
   await click(page, 'Print')
-  await page.getByText('Total: 3 orders · 4 units').waitFor()
+  await page.getByText('Total: 4 orders · 5 units').waitFor()
   t.strictSame(await readTexts('.guest-list tbody tr'), [
     `Émile · Unpaid #${debit.number} 1 × Standing`,
+    `Yuri · Lost dispute #${yuri.number} 1 × Standing`,
     `Zoe #${zoe.number} 2 × Standing`,
     `Walk-in customer · Unpaid #${reserved.number} 1 × Standing`,
   ])
@@ -469,6 +475,21 @@ t.test('ten refusals stop the run only if Stripe has accepted no refund', async 
   t.equal(await readResult(page), 'Refunded €30.00 in 1 order.')
   t.equal((await readRows(page, 'Needs a look')).length, 29)
   t.strictSame(browserErrors, [])
+})
+
+t.test('Stop while Stripe is being checked leaves the product on sale', async t => {
+  const [sku] = await addConcert('Soundcheck')
+  const buyer = await order({ [sku]: 1 })
+  const page = await openPreview(t, sku)
+  await page.route('**/settle', async route => {
+    await click(page, 'Stop')
+    await route.continue()
+  })
+
+  await confirm(page)
+  t.equal(await readResult(page), 'Refunded €0.00 in 0 orders.')
+  t.strictSame(await readArchivedStocks(sku), [])
+  t.strictSame(await countNews([buyer]), [0])
 })
 
 // These come last, because the store refuses checkouts for a while after an outage.

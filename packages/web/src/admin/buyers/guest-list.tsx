@@ -59,6 +59,7 @@ const GuestRow = ({ order, plan, items }: BuyerRow) => (
     <td>
       <bdi>{getCustomerName(order) ?? describeUnknownCustomer(order)}</bdi>
       {plan.status === 'unpaid' && <b> · {t('Unpaid')}</b>}
+      {Boolean(order.payment?.chargedBack) && <b> · {t('Lost dispute')}</b>}
       {order.payment?.isTest && <b> · {t('Test')}</b>}
     </td>
     <td>#{order.number}</td>

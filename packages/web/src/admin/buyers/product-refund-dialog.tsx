@@ -75,7 +75,7 @@ export function ProductRefundDialog({ product, skus, rows: selected, onClose }: 
 
     // If Stripe is unreachable or rejects the key, this throws before any buyer is told of a refund.
     if (message.canSend && ready[0] !== undefined) await syncWithStripe(ready[0].order.number)
-    if (canArchive && wantsArchiving) await requestConcurrently(onSale, archiveIfActive)
+    if (canArchive && wantsArchiving && !controller.signal.aborted) await requestConcurrently(onSale, archiveIfActive)
 
     // A repeated run leaves out the orders that are already refunded, so all messages are queued before any refund.
     const sendsMessage = message.canSend && !controller.signal.aborted
