@@ -12,7 +12,7 @@ export function createSkippedMatcher(
   return ({ name, sku, title = name }) => {
     if (names.has(normalizeProductName(name)) || (sku !== undefined && names.has(sku))) return true
 
-    // Match by title when there is no SKU to compare, or when the import lengthened a shared SKU.
+    // Match by title when there is no SKU to compare, or when the import turned a shared SKU into `CAP - Red`.
     const hasNoSku = sku === undefined && name === title
     const namesakes = byTitle.get(toComparableTitle(title)) ?? []
     return namesakes.some(row => hasNoSku || name.startsWith(`${row.sku || title} - `))

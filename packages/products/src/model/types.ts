@@ -57,7 +57,7 @@ export interface ImportedVariant {
   formerNames?: string[]
   /** The title with all of WooCommerce's attributes, if the product's has fewer. Without a SKU, this is its name. */
   fullTitle?: string
-  /** Its name before it had a SKU, if having one added the option values to its title. */
+  /** The title without the option values, which a row gets only if it has a SKU. */
   titleWithoutSku?: string
 }
 

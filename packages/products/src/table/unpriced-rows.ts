@@ -5,7 +5,7 @@ import { phrase } from '../model/phrase.ts'
 import { getRowValues, type RowGroup } from './groups.ts'
 import type { ProductRow } from './table.ts'
 
-/** Explains why parent rows and Shopify's image rows are left out, unless other rows carry their products. */
+/** Gives a reason for each parent row or Shopify image row whose product no other row carries. */
 export function explainUnpricedRows(
   rows: readonly ProductRow[],
   groups: ReadonlyMap<ProductRow, RowGroup>,
@@ -32,8 +32,8 @@ export function explainUnpricedRows(
 }
 
 /**
- * Variations aren't linked to their parents if the file's headers aren't known, or if they are subscriptions. Returns
- * each variation's parent reference. Without one, it returns the possible parent titles, such as `Cap` for `Cap - Red`.
+ * Returns each unlinked variation's parent reference, or else its possible parent titles, such as `Cap` for
+ * `Cap - Red`. Variations are unlinked if they are subscriptions, or if the file's headers aren't known.
  */
 function findParentsOfUnlinkedVariations(groups: ReadonlyMap<ProductRow, RowGroup>): Set<string> {
   const keys = new Set<string>()

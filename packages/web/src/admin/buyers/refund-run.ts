@@ -108,7 +108,7 @@ async function refundAsPreviewed(
   return 'finished'
 }
 
-/** The refund counts even if someone has changed the order since. The result then lists it for another run. */
+/** If someone has changed the order since its refund, it stays open, and the result lists it for another run. */
 async function cancelIfUnchanged(order: OrderDetails): Promise<void> {
   const error = await catchApiError(() => sendOrderUpdate(order, { state: 'cancelled', restock: false }))
   if (error !== null && error.reason !== 'CHANGED') throw error
