@@ -3,16 +3,13 @@
  * also runs without this, as in `npx tap FILE`.
  */
 import { existsSync, globSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
-import { stripTypeScriptTypes } from 'node:module'
+import { createRequire, stripTypeScriptTypes } from 'node:module'
 import { dirname, join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { build } from 'esbuild'
 import { getBundleUrl, getStrippedUrl, testLibraries } from '../tools/build/test-cache.js'
 
 const root = join(import.meta.dirname, '..')
-
-/** Fastify is a CommonJS module, so list here each named export that we import. */
-const fastifyEntry = "export { default, LogController } from 'fastify'"
 
 /**
  * Some of tap's modules look for files next to their own, so they keep their original URL in the bundle.
@@ -28,17 +25,30 @@ const keepModuleUrls = {
   },
 }
 
-for (const [name, dependent] of testLibraries) {
+/**
+ * tap follows every promise with async hooks, only to blame an uncaught error on the test that caused it. Without
+ * them, the error ends the file's process, which fails the file too.
+ *
+ * @type {import('esbuild').Plugin}
+ */
+const dropAsyncHooks = {
+  name: 'drop-async-hooks',
+  setup({ onLoad }) {
+    onLoad({ filter: /\/async-hook-domain\/dist\// }, () => ({ contents: 'export class Domain { destroy() {} }' }))
+  },
+}
+
+for (const [name, { dependent, isCommonJs }] of testLibraries) {
   const directory = join(root, dependent)
   const { outputFiles } = await build({
     absWorkingDir: directory,
-    ...(name === 'fastify' ? { stdin: { contents: fastifyEntry, resolveDir: directory } } : { entryPoints: [name] }),
+    ...(isCommonJs ? { stdin: wrapCommonJs(name, directory) } : { entryPoints: [name] }),
     write: false,
     bundle: true,
     platform: 'node',
     format: 'esm',
     keepNames: true,
-    plugins: [keepModuleUrls],
+    plugins: [keepModuleUrls, dropAsyncHooks],
     banner: { js: "const require = process.getBuiltinModule('module').createRequire(import.meta.url)" },
     logLevel: 'error',
   })
@@ -56,6 +66,19 @@ for (const file of globSync('{apps/*,packages/*,infra,.}/{src,lib,scripts,test}/
     // The tests that import the file report a syntax error, with its name.
     if (!(error instanceof SyntaxError)) throw error
   }
+}
+
+/**
+ * esbuild would give a CommonJS library only a default export, so this entry point adds the named ones.
+ *
+ * @param {string} name
+ * @param {string} resolveDir
+ */
+function wrapCommonJs(name, resolveDir) {
+  const library = createRequire(join(resolveDir, 'package.json'))(name)
+  const names = Object.keys(library).filter(key => key !== 'default')
+  const contents = `const library = require('${name}'); export default library; export const { ${names} } = library`
+  return { contents, resolveDir }
 }
 
 /**

@@ -5,6 +5,8 @@ import { getBundleUrl, getStrippedUrl, testLibraries } from '../tools/build/test
 
 registerHooks({
   resolve(specifier, context, next) {
+    if (specifier === 'node:http' || specifier === 'http') removeWebSocketExports()
+
     // Libraries resolve their own imports, because they may depend on another version.
     if (context.parentURL?.includes('/node_modules/')) return next(specifier, context)
 
@@ -22,3 +24,9 @@ registerHooks({
     return { format: 'module', source: readFileSync(stripped, 'utf8'), shortCircuit: true }
   },
 })
+
+/** An `import` reads all of a built-in module's exports. These three are unused, and load Node's own copy of undici. */
+function removeWebSocketExports() {
+  const http = process.getBuiltinModule('http')
+  for (const name of ['CloseEvent', 'MessageEvent', 'WebSocket']) Reflect.deleteProperty(http, name)
+}

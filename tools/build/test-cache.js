@@ -3,13 +3,15 @@ import { hash } from 'node:crypto'
 
 /** The libraries that `bazaar test` bundles, each with a package that depends on it. */
 export const testLibraries = new Map([
-  ['tap', 'tools/test'],
-  ['typebox', 'packages/contract'],
-  ['fastify', 'apps/frontend'],
-  ['stripe', 'apps/frontend'],
-  ['nodemailer', 'apps/frontend'],
-  ['image-size', 'apps/frontend'],
-  ['markdown-it', 'apps/frontend'],
+  ['tap', { dependent: 'tools/test' }],
+  ['typebox', { dependent: 'packages/contract' }],
+  ['stripe', { dependent: 'apps/frontend' }],
+  ['nodemailer', { dependent: 'apps/frontend' }],
+  ['image-size', { dependent: 'apps/frontend' }],
+  ['markdown-it', { dependent: 'apps/frontend' }],
+  ['fastify', { dependent: 'apps/frontend', isCommonJs: true }],
+  ['ajv', { dependent: 'packages/service', isCommonJs: true }],
+  ['undici', { dependent: 'packages/client', isCommonJs: true }],
 ])
 
 /**

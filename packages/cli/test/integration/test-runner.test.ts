@@ -1,4 +1,5 @@
 import { delimiter, join } from 'node:path'
+import { pathToFileURL } from 'node:url'
 import t from 'tap'
 import { assertShape } from '../../../../test/support/assert-shape.ts'
 import { repoRoot, run } from '../../../../test/support/exec.ts'
@@ -68,6 +69,26 @@ t.test("the runner shows a file's standard error only if the file fails", async 
   const [good, bad] = await Promise.all([runTestFile('good.ts', options), runTestFile('bad.ts', options)])
   t.strictSame(good.failures, [])
   t.strictSame([bad.failed, bad.failures.at(-1)], [1, "the file's standard error:\ncareful"])
+})
+
+t.test("with the quick tier's prepared modules, an error that no test awaits still fails its file", async t => {
+  const createSource = (statement: string) =>
+    `${importTap}t.test('one', async t => { t.pass(); ${statement}; await new Promise(setImmediate) })`
+  const cwd = t.testdir({
+    'clean.ts': createSource(''),
+    'throws.ts': createSource("setImmediate(() => { throw new Error('stray') })"),
+    'rejects.ts': createSource("Promise.reject(new Error('stray'))"),
+  })
+  await run(process.execPath, [join(repoRoot, 'bin/prepare-tests.js')])
+  const nodeArgs = ['--import', pathToFileURL(join(repoRoot, 'bin/test-hooks.js')).href]
+  const runFile = (file: string) => runTestFile(file, { cwd, env: process.env, nodeArgs, timeoutSeconds: 120 })
+
+  t.hasStrict(await runFile('clean.ts'), { passed: 1, failed: 0 })
+  for (const file of ['throws.ts', 'rejects.ts']) {
+    const { failed, failures } = await runFile(file)
+    t.equal(failed, 1, file)
+    t.match(failures.at(-1), new RegExp(`Error: stray\\n.*${file}:2`))
+  }
 })
 
 t.test('the runner counts tests, and lists every failed assertion', async t => {
