@@ -139,6 +139,20 @@ t.test("a lost payment's alert outlasts another account's key, and the right key
   t.strictSame([await reconcile(), listAccountAlerts()], [{ checked: 1, updated: 0, rebuilt: 1 }, []])
 })
 
+t.test("after a move to another account, a lost payment's alert ends when it's 90 days old", async t => {
+  const { world, mock, reconcile, openUnloggedSession, listAccountAlerts } = await openShop()
+  mock.pay(await openUnloggedSession({ order: '12' }, { lines: [vase] }))
+  await reconcile()
+  world.apiKey = world.stripe.otherAccountKey
+
+  const countAlertsAfter = async (days: number) => {
+    await world.clock.advance(days * dayMs)
+    await reconcile()
+    return listAccountAlerts().filter(({ cause }) => cause === 'order-missing').length
+  }
+  t.strictSame([await countAlertsAfter(89), await countAlertsAfter(1)], [1, 0])
+})
+
 t.test('a lost order is rebuilt with its refund and its buyer', async t => {
   const { world, mock, send, catchUp, openUnloggedSession } = await openShop()
   mock.refund(mock.pay(await openUnloggedSession(), { name: 'Anna Adler' }).id, { amount: 500 })

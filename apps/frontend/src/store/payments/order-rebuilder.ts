@@ -1,5 +1,6 @@
 import { type Alert, BazaarError, type OrderLine, recordPaths } from '@bazaar/contract'
 import { soldItemsLabel } from '@bazaar/contract/log/original-numbers'
+import { dayMs } from '@bazaar/contract/util/days'
 import { isInvalidRequest } from '../../orders/older-leader.ts'
 import { SharedValue } from '../storage/shared-value.ts'
 import type { StripeGateway } from '../stripe/gateway.ts'
@@ -13,6 +14,9 @@ import { isRejection, type RebuiltOrder } from './store-orders.ts'
 
 /** The most lost payments that are listed. Reconciliation finds the others again once these are resolved. */
 const maxLostPayments = 200
+
+/** How long an alert lasts if the key can't see its payment. After a move to another account, nothing else ends it. */
+const otherAccountAlertMs = 90 * dayMs
 
 /** The most characters of a rebuilt order's warning, which every later log entry of the order repeats. */
 const maxWarningLength = 4000
@@ -90,10 +94,8 @@ export class OrderRebuilder {
     const { account, orders, settler, positions, wallClock } = this.#deps
     const snapshot = await stripe.readPayment(sessionId, false)
 
-    // A missing payment is still owed, because the key may be a test key or another account's. Only a test payment is
-    // dropped, once the store is live.
-    const isObsoleteTest = !stripe.isTest && sessionId.startsWith('cs_test_')
-    if (snapshot === null && !isObsoleteTest) return false
+    // A missing payment is still owed, because the key may be a test key or another account's.
+    if (snapshot === null && (stripe.isTest || !this.#isObsolete(sessionId))) return false
 
     // This server is about to restart. Until it has caught up again, a rebuilt order would hide older losses.
     if (await positions.hasNewDataLoss()) throw new BazaarError('NO_QUORUM', 'the database has just lost data')
@@ -117,6 +119,13 @@ export class OrderRebuilder {
       if (!isRejection(error) && !isInvalidRequest(error)) throw error
       return this.#giveUp(snapshot, `${error.message}. Restock and reconcile again`)
     }
+  }
+
+  /** Whether a payment that the live key can't see belongs to test mode, or to an account that the store has left. */
+  #isObsolete(sessionId: string): boolean {
+    const cutoff = this.#deps.wallClock() - otherAccountAlertMs
+    const isOld = this.#lostPayments.get().some(lost => lost.sessionId === sessionId && lost.since <= cutoff)
+    return isOld || sessionId.startsWith('cs_test_')
   }
 
   /** Even a refunded payment needs its order, because it belongs in the reports, and its refund can still fail. */
