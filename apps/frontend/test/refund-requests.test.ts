@@ -124,6 +124,7 @@ t.test('only a request that asks for more money replaces a failed refund', async
   const failedRefund = { total: 15, reason: 'declined', since: 0 }
   const rows: [Scenario, refunded: number, expected: object | undefined][] = [
     [{ total: 0 }, 0, failedRefund],
+    [{ total: 0.004 }, 0, failedRefund],
     [{ total: 0, cancel: true }, 0, failedRefund],
     [{ total: 5, cancel: true }, 5, failedRefund],
     [{ total: 5.01 }, 5, undefined],

@@ -86,7 +86,7 @@ export class Refunds {
     }
 
     const { failedRefund } = finished.payment
-    if (failedRefund !== undefined && request.total > 0) {
+    if (failedRefund !== undefined && this.#asksForMore(finished, request.total)) {
       const outcome = request.cancel ? 'the refund failed, but the order stays canceled' : 'the refund failed'
       throw new BazaarError('INVALID', `${outcome}: ${failedRefund.reason}`)
     }
@@ -104,6 +104,11 @@ export class Refunds {
     return isRefunded(order, total)
   }
 
+  #asksForMore(order: StoreOrder, total: number): boolean {
+    const { currency } = this.#deps.account
+    return toMinorUnits(total, currency) > toMinorUnits(sumIssuedRefunds(order), currency)
+  }
+
   #createRequestUpdate(order: StoreOrder, request: RefundRequest): PaymentUpdate {
     const { payment, state, packed } = order
     const { total, cancel, release, by } = request
@@ -114,8 +119,8 @@ export class Refunds {
     const refundRequest = earlier !== undefined && earlier.total >= total ? earlier : { total, by }
     const isReleased = release && isRefundAttemptStale(payment, this.#deps.wallClock())
 
-    // A request that asks for no more money doesn't replace a failed refund, and neither does releasing another one.
-    const replacesFailure = !isReleased && total > sumIssuedRefunds(order)
+    // Only a request for more money replaces a failed refund. Releasing an unconfirmed refund doesn't.
+    const replacesFailure = !isReleased && this.#asksForMore(order, total)
 
     // An older release would also send what staff have paid back. The amount isn't certain until Stripe has been read,
     // but even a 0 needs the log format that locks such a release out, or else this request is refused.
