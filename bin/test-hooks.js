@@ -25,7 +25,7 @@ registerHooks({
   },
 })
 
-/** An `import` reads all of a built-in module's exports. These three are unused, and load Node's own copy of undici. */
+/** An `import` reads all of a built-in module's exports. Reading these three would load Node's copy of undici. */
 function removeWebSocketExports() {
   const http = process.getBuiltinModule('http')
   for (const name of ['CloseEvent', 'MessageEvent', 'WebSocket']) Reflect.deleteProperty(http, name)

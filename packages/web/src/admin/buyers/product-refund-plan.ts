@@ -115,7 +115,7 @@ function findSpecialCase(order: OrderDetails): ReviewReason | null {
   return order.waived ? 'settled' : null
 }
 
-/** If refunds must be whole, an earlier one may already have paid the fraction, so either neighbor matches. */
+/** If refunds must be whole, the value can be rounded up, or down if an earlier refund has paid the fraction. */
 function isProductValue(order: OrderDetails, skus: readonly string[], amount: number): boolean {
   const values = listUnrefundedValues(order, skus)
   if (!isWholeUnitCurrency(order.payment?.currency)) return values.has(amount)

@@ -108,7 +108,7 @@ async function refundAsPreviewed(
   return 'finished'
 }
 
-/** If someone has changed the order since its refund, it stays open, and the result lists it for another run. */
+/** An order that someone has changed since its refund stays open, and the result lists it for another run. */
 async function cancelIfUnchanged(order: OrderDetails): Promise<void> {
   const error = await catchApiError(() => sendOrderUpdate(order, { state: 'cancelled', restock: false }))
   if (error !== null && error.reason !== 'CHANGED') throw error
