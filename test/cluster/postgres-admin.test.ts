@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { bazaarVersion } from '@bazaar/contract'
 import t, { type Test } from 'tap'
-import { findAvailablePort } from '../../packages/lab/src/bench/comparison/postgres-server.ts'
+import { findFreePort } from '../../packages/lab/src/free-port.ts'
 import { postgresSkipReason, ReplicatedPostgresServer } from '../support/postgres.ts'
 import { addServer, findLeaderServer, sharedOwnerToken } from '../support/postgres-servers.ts'
 import { checkOut, getBuyerOrder } from '../support/store/buyer.ts'
@@ -193,7 +193,7 @@ t.test("the guide's steps change the owner's token", async t => {
   t.equal((await sendUntilChecked(asFormerOwner)).status, 401)
 
   await t.test('a new server with the old token is ready and leads only while no other can', async t => {
-    const port = await findAvailablePort()
+    const port = await findFreePort()
     const locked = createStoppedServer({ ADMIN_TOKEN: sharedOwnerToken, BAZAAR_PORT: String(port) })
     locked.url = `http://127.0.0.1:${port}`
     t.teardown(() => locked.stop())

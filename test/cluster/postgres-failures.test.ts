@@ -3,7 +3,8 @@ import { once } from 'node:events'
 import { chmodSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { findAvailablePort, findPostgresBinDirectory } from '../../packages/lab/src/bench/comparison/postgres-server.ts'
+import { findPostgresBinDirectory } from '../../packages/lab/src/bench/comparison/postgres-server.ts'
+import { findFreePort } from '../../packages/lab/src/free-port.ts'
 import { assertShape } from '../support/assert-shape.ts'
 import { buyOneUnit } from '../support/buyers.ts'
 import { readRepoFile } from '../support/docs/markdown.ts'
@@ -144,7 +145,7 @@ t.test('the shop handles PostgreSQL failures and misconfiguration', { skip: post
     { skip: poolerSkipReason },
     async t => {
       const directory = createTempDirectory({ parent: '/tmp' })
-      const port = await findAvailablePort()
+      const port = await findFreePort()
       const formatDatabaseEntry = (mode: string) =>
         `${mode} = host=127.0.0.1 port=${server.port} dbname=shop pool_mode=${mode}`
       const settings = [

@@ -6,11 +6,8 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
 import t, { type Test } from 'tap'
-import {
-  findAvailablePort,
-  findPostgresBinDirectory,
-  PostgresServer,
-} from '../../packages/lab/src/bench/comparison/postgres-server.ts'
+import { findPostgresBinDirectory, PostgresServer } from '../../packages/lab/src/bench/comparison/postgres-server.ts'
+import { findFreePort } from '../../packages/lab/src/free-port.ts'
 import { assertShape } from '../support/assert-shape.ts'
 import { createSelfSignedCertificate, opensslSkipReason } from '../support/certificate.ts'
 import { repoRoot } from '../support/exec.ts'
@@ -161,7 +158,7 @@ t.test('the totals are exact after a year of upgrades, restores, clock errors, a
 
   shop.repoDirectory = join(shop.directory, 'clone')
   Object.assign(shop.environment, {
-    BAZAAR_PORT: String(await findAvailablePort()),
+    BAZAAR_PORT: String(await findFreePort()),
     BAZAAR_STOCK: String(initialStock),
     BAZAAR_TLS_CERT: liveCertificate.cert,
     BAZAAR_TLS_KEY: liveCertificate.key,

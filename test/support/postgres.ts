@@ -1,11 +1,8 @@
 import { spawnSync } from 'node:child_process'
 import { chownSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import {
-  findAvailablePort,
-  findPostgresBinDirectory,
-  PostgresServer,
-} from '../../packages/lab/src/bench/comparison/postgres-server.ts'
+import { findPostgresBinDirectory, PostgresServer } from '../../packages/lab/src/bench/comparison/postgres-server.ts'
+import { findFreePort } from '../../packages/lab/src/free-port.ts'
 
 /** The `skip` option of a test that needs PostgreSQL: false if it's installed. */
 export const postgresSkipReason = findPostgresBinDirectory() === null && 'no PostgreSQL'
@@ -26,7 +23,7 @@ export function createGermanLocale(directory: string): Readonly<Record<string, s
 /** A PostgreSQL server that can be a primary or a standby. */
 export class ReplicatedPostgresServer extends PostgresServer {
   static override async create(): Promise<ReplicatedPostgresServer> {
-    const server = new ReplicatedPostgresServer(await findAvailablePort())
+    const server = new ReplicatedPostgresServer(await findFreePort())
     server.initialize()
     return server
   }

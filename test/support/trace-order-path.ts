@@ -4,7 +4,7 @@ import { mkdirSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { buildTopology, defaultClusterSettings } from '@bazaar/cluster'
-import { findFreePort } from './free-port.ts'
+import { findFreePort } from '../../packages/lab/src/free-port.ts'
 import { createTempDirectory } from './temp-directory.ts'
 import { waitFor } from './wait.ts'
 

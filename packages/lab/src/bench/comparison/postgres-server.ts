@@ -1,8 +1,8 @@
 import { execFileSync, spawnSync } from 'node:child_process'
 import { appendFileSync, chmodSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
-import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
+import { findFreePort } from '../../free-port.ts'
 
 /** Debian installs the PostgreSQL binaries here, in one directory per version. They aren't on the PATH. */
 const debianInstallRoot = '/usr/lib/postgresql'
@@ -40,7 +40,7 @@ export class PostgresServer {
   }
 
   static async create(settings: Readonly<Record<string, string>> = {}): Promise<PostgresServer> {
-    const server = new PostgresServer(await findAvailablePort())
+    const server = new PostgresServer(await findFreePort())
     server.initialize(settings)
     return server
   }
@@ -59,7 +59,7 @@ export class PostgresServer {
 
   /** Starts a standby, a second server with the same data. From then on, every commit waits for the standby. */
   async standby(): Promise<this> {
-    const standby = new (this.constructor as new (port: number) => this)(await findAvailablePort())
+    const standby = new (this.constructor as new (port: number) => this)(await findFreePort())
     standby.follow(this)
     return standby
   }
@@ -131,15 +131,6 @@ export class PostgresServer {
     // The output isn't piped, because the server would inherit the pipe and this call would block until it exits.
     execFileSync(command, commandArgs, { cwd: '/', stdio: ['ignore', 'ignore', 'inherit'] })
   }
-}
-
-export async function findAvailablePort(): Promise<number> {
-  const server = createServer()
-  await new Promise<void>(resolve => server.listen(0, '127.0.0.1', resolve))
-  const { port } = server.address() as { port: number }
-  await new Promise(resolve => server.close(resolve))
-
-  return port
 }
 
 function killQuietly(pid: number): void {
