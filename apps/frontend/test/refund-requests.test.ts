@@ -6,7 +6,7 @@ import { type RefundRequest, Refunds } from '../src/store/payments/refunds.ts'
 
 const now = Date.UTC(2027, 0, 1)
 
-/** Each member overrides a default. `settled` is what the settler changes in the payment afterward. */
+/** Each member overrides a default. `settled` is what the settler changes in the payment instead of refunding it. */
 type Scenario = Partial<RefundRequest & Record<'order' | 'payment' | 'account' | 'settled' | 'orders' | 'deps', object>>
 
 type OnError = (error: Error) => void
@@ -27,9 +27,10 @@ function startRefund({ order, payment, account, settled, orders, deps, ...reques
     result.update = createUpdate(current)
     return current
   }
+  const outcome = settled ?? { refunded: request.total ?? 20 }
   const findWithPayment = async () => ({
     ...current,
-    payment: { ...result.update?.payment, refundRequest: undefined, refundAttempt: undefined, ...settled },
+    payment: { ...result.update?.payment, refundRequest: undefined, refundAttempt: undefined, ...outcome },
   })
   const refunds = new Refunds({
     account: { currency: 'EUR', stripe: { isTest: false }, ...account },
@@ -133,6 +134,21 @@ t.test('only a request that asks for more money replaces a failed refund', async
   for (const [request, refunded, expected] of rows) {
     const { update, reason } = await refund({ ...request, payment: { refunded, failedRefund } })
     t.strictSame([reason, update?.payment.failedRefund], [undefined, expected], JSON.stringify(request))
+  }
+})
+
+t.test('a request succeeds only if its total was reached, to the cent', async t => {
+  const failedRefund = { reason: 'declined' }
+  const rows: [Scenario, error: string | undefined][] = [
+    [{ total: 10, settled: { refunded: 5 } }, 'the refund failed: only 5 of 10 has been refunded'],
+    [{ total: 1.005, settled: { refunded: 1, failedRefund } }, 'the refund failed: declined'],
+    [{ total: 1.004, settled: { refunded: 1, failedRefund } }, undefined],
+  ]
+
+  for (const [scenario, expected] of rows) {
+    let message: string | undefined
+    await refund(scenario, error => (message = error.message))
+    t.equal(message, expected)
   }
 })
 

@@ -85,16 +85,15 @@ export class Refunds {
       )
     }
 
-    const { failedRefund } = finished.payment
-    if (failedRefund !== undefined && this.#asksForMore(finished, request.total)) {
-      const outcome = request.cancel ? 'the refund failed, but the order stays canceled' : 'the refund failed'
-      throw new BazaarError('INVALID', `${outcome}: ${failedRefund.reason}`)
-    }
-
     // The shop may have learned of a lost dispute only just now, when it read the payment from Stripe.
-    this.#assertNotChargedBack(finished, request.total)
+    const { failedRefund } = finished.payment
+    if (failedRefund === undefined) this.#assertNotChargedBack(finished, request.total)
+    if (!this.#asksForMore(finished, request.total)) return finished
 
-    return finished
+    // Someone else's smaller refund may already have cleared the failure.
+    const reason = failedRefund?.reason ?? `only ${sumIssuedRefunds(finished)} of ${request.total} has been refunded`
+    const outcome = request.cancel ? 'the refund failed, but the order stays canceled' : 'the refund failed'
+    throw new BazaarError('INVALID', `${outcome}: ${reason}`)
   }
 
   /** Whether the order already is as the request wants it. A later dispute or failed refund doesn't change that. */
@@ -105,8 +104,8 @@ export class Refunds {
   }
 
   #asksForMore(order: StoreOrder, total: number): boolean {
-    const { currency } = this.#deps.account
-    return toMinorUnits(total, currency) > toMinorUnits(sumIssuedRefunds(order), currency)
+    const missing = sumAmounts([total, -sumIssuedRefunds(order)])
+    return toMinorUnits(missing, this.#deps.account.currency) > 0
   }
 
   #createRequestUpdate(order: StoreOrder, request: RefundRequest): PaymentUpdate {
@@ -119,7 +118,7 @@ export class Refunds {
     const refundRequest = earlier !== undefined && earlier.total >= total ? earlier : { total, by }
     const isReleased = release && isRefundAttemptStale(payment, this.#deps.wallClock())
 
-    // Only a request for more money replaces a failed refund. Releasing an unconfirmed refund doesn't.
+    // A request for more money clears a failed refund, unless it also releases an unconfirmed one.
     const replacesFailure = !isReleased && this.#asksForMore(order, total)
 
     // An older release would also send what staff have paid back. The amount isn't certain until Stripe has been read,
