@@ -139,18 +139,23 @@ t.test("a lost payment's alert outlasts another account's key, and the right key
   t.strictSame([await reconcile(), listAccountAlerts()], [{ checked: 1, updated: 0, rebuilt: 1 }, []])
 })
 
-t.test("after a move to another account, a lost payment's alert ends when it's 90 days old", async t => {
+t.test("after a move to another account, a lost payment's alert ends in 30 days", async t => {
   const { world, mock, reconcile, openUnloggedSession, listAccountAlerts } = await openShop()
   mock.pay(await openUnloggedSession({ order: '12' }, { lines: [vase] }))
   await reconcile()
-  world.apiKey = world.stripe.otherAccountKey
 
-  const countAlertsAfter = async (days: number) => {
+  const { otherAccountKey } = world.stripe
+  const countAlertsAfter = async (days: number, key = otherAccountKey) => {
+    world.apiKey = key
     await world.clock.advance(days * dayMs)
     await reconcile()
     return listAccountAlerts().filter(({ cause }) => cause === 'order-missing').length
   }
-  t.strictSame([await countAlertsAfter(89), await countAlertsAfter(1)], [1, 0])
+
+  t.equal(await countAlertsAfter(100), 1, "the alert's own age doesn't count")
+  t.equal(await countAlertsAfter(20, 'sk_live_simulation'), 1)
+  t.equal(await countAlertsAfter(20), 1, 'the days start over after the right key')
+  t.strictSame([await countAlertsAfter(29), await countAlertsAfter(1)], [1, 0])
 })
 
 t.test('a lost order is rebuilt with its refund and its buyer', async t => {

@@ -15,8 +15,8 @@ import { isRejection, type RebuiltOrder } from './store-orders.ts'
 /** The most lost payments that are listed. Reconciliation finds the others again once these are resolved. */
 const maxLostPayments = 200
 
-/** How long an alert lasts if the key can't see its payment. After a move to another account, nothing else ends it. */
-const otherAccountAlertMs = 90 * dayMs
+/** If the live key can't see a lost payment for this long, the store has moved to another Stripe account for good. */
+const maxUnseenMs = 30 * dayMs
 
 /** The most characters of a rebuilt order's warning, which every later log entry of the order repeats. */
 const maxWarningLength = 4000
@@ -30,6 +30,8 @@ interface LostPayment {
   readonly amount?: number
   /** The names of its products. */
   readonly names?: readonly string[]
+  /** When a live key first failed to find it at Stripe. */
+  readonly unseenSince?: number
 }
 
 export interface OrderRebuilderDeps
@@ -95,13 +97,15 @@ export class OrderRebuilder {
     const snapshot = await stripe.readPayment(sessionId, false)
 
     // A missing payment is still owed, because the key may be a test key or another account's.
-    if (snapshot === null && (stripe.isTest || !this.#isObsolete(sessionId))) return false
+    if (snapshot === null) {
+      if (!stripe.isTest) await this.#markUnseen(sessionId)
+      return false
+    }
 
     // This server is about to restart. Until it has caught up again, a rebuilt order would hide older losses.
     if (await positions.hasNewDataLoss()) throw new BazaarError('NO_QUORUM', 'the database has just lost data')
 
-    const isMissing = snapshot !== null && (await this.#isOrderMissing(snapshot.session))
-    if (snapshot === null || !isMissing) {
+    if (!(await this.#isOrderMissing(snapshot.session))) {
       await this.#setLostPayment(sessionId, null)
       return false
     }
@@ -121,11 +125,19 @@ export class OrderRebuilder {
     }
   }
 
-  /** Whether a payment that the live key can't see belongs to test mode, or to an account that the store has left. */
-  #isObsolete(sessionId: string): boolean {
-    const cutoff = this.#deps.wallClock() - otherAccountAlertMs
-    const isOld = this.#lostPayments.get().some(lost => lost.sessionId === sessionId && lost.since <= cutoff)
-    return isOld || sessionId.startsWith('cs_test_')
+  /** Notes that the live key can't see a payment. Drops a test payment at once, and a live one after `maxUnseenMs`. */
+  #markUnseen(sessionId: string): Promise<void> {
+    const now = this.#deps.wallClock()
+
+    return this.#lostPayments.update(payments =>
+      payments.flatMap(lost => {
+        if (lost.sessionId !== sessionId) return lost
+
+        const { unseenSince = now } = lost
+        const isObsolete = sessionId.startsWith('cs_test_') || now - unseenSince >= maxUnseenMs
+        return isObsolete ? [] : { ...lost, unseenSince }
+      }),
+    )
   }
 
   /** Even a refunded payment needs its order, because it belongs in the reports, and its refund can still fail. */
