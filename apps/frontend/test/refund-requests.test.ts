@@ -141,6 +141,10 @@ t.test('a request succeeds only if its total was reached, to the cent', async t 
   const failedRefund = { reason: 'declined' }
   const rows: [Scenario, error: string | undefined][] = [
     [{ total: 10, settled: { refunded: 5 } }, 'the refund failed: only 5 of 10 has been refunded'],
+    [{ total: 10, settled: { refunded: 9.99 } }, 'the refund failed: only 9.99 of 10 has been refunded'],
+    [{ total: 9.995, settled: { refunded: 9.99 } }, undefined],
+    [{ total: 1.005, account: { currency: 'KWD' }, settled: { refunded: 1 } }, undefined],
+    [{ total: 5.5, account: { currency: 'JPY' }, settled: { refunded: 5 } }, undefined],
     [{ total: 1.005, settled: { refunded: 1, failedRefund } }, 'the refund failed: declined'],
     [{ total: 1.004, settled: { refunded: 1, failedRefund } }, undefined],
   ]

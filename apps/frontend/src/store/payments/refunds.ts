@@ -11,7 +11,7 @@ import {
   sumIssuedRefunds,
 } from '@bazaar/contract'
 import { BackgroundTask } from '../../tasks/background-task.ts'
-import { fromMinorUnits, getOrderAmount, toMinorUnits } from './amounts.ts'
+import { fromMinorUnits, getOrderAmount, getRefundDecimals, toMinorUnits } from './amounts.ts'
 import type { PaymentBasics } from './basics.ts'
 import { requireStripe } from './payment-account.ts'
 import { isRefundAttemptStale } from './refund-settlement.ts'
@@ -85,15 +85,26 @@ export class Refunds {
       )
     }
 
-    // The shop may have learned of a lost dispute only just now, when it read the payment from Stripe.
-    const { failedRefund } = finished.payment
-    if (failedRefund === undefined) this.#assertNotChargedBack(finished, request.total)
-    if (!this.#asksForMore(finished, request.total)) return finished
+    this.#assertRefunded(finished, request)
+    return finished
+  }
 
-    // Someone else's smaller refund may already have cleared the failure.
-    const reason = failedRefund?.reason ?? `only ${sumIssuedRefunds(finished)} of ${request.total} has been refunded`
-    const outcome = request.cancel ? 'the refund failed, but the order stays canceled' : 'the refund failed'
-    throw new BazaarError('INVALID', `${outcome}: ${reason}`)
+  #assertRefunded(order: StoreOrder, { total, cancel }: RefundRequest): void {
+    const fail = (reason: string): never => {
+      const outcome = cancel ? 'the refund failed, but the order stays canceled' : 'the refund failed'
+      throw new BazaarError('INVALID', `${outcome}: ${reason}`)
+    }
+
+    const { failedRefund } = order.payment
+    if (failedRefund !== undefined && this.#asksForMore(order, total)) fail(failedRefund.reason)
+
+    // The shop may have learned of a lost dispute only just now, when it read the payment from Stripe.
+    this.#assertNotChargedBack(order, total)
+
+    // Someone else's smaller refund may have cleared `failedRefund`. Less than a cent may be missing from rounding.
+    const issued = sumIssuedRefunds(order)
+    const missingCents = sumAmounts([total, -issued]) * 10 ** getRefundDecimals(this.#deps.account.currency)
+    if (missingCents >= 1) fail(`only ${issued} of ${total} has been refunded`)
   }
 
   /** Whether the order already is as the request wants it. A later dispute or failed refund doesn't change that. */
