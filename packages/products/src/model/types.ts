@@ -57,7 +57,7 @@ export interface ImportedVariant {
   formerNames?: string[]
   /** The title with all of WooCommerce's attributes, if the product's has fewer. Without a SKU, this is its name. */
   fullTitle?: string
-  /** The title without the option values. They're added only if the row has a SKU. */
+  /** The title without the option values. Set if it has them only because the row has a SKU. */
   titleWithoutSku?: string
 }
 

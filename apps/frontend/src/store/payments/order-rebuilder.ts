@@ -30,7 +30,7 @@ interface LostPayment {
   readonly amount?: number
   /** The names of its products. */
   readonly names?: readonly string[]
-  /** When a live key first failed to find it at Stripe. */
+  /** Since when the live key hasn't found it at Stripe. It's cleared once the payment is found again. */
   readonly unseenSince?: number
 }
 

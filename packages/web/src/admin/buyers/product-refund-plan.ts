@@ -115,7 +115,7 @@ function findSpecialCase(order: OrderDetails): ReviewReason | null {
   return order.waived ? 'settled' : null
 }
 
-/** In a currency with only whole units, the value is rounded up, or down if an earlier refund paid the fraction. */
+/** In a currency with only whole units, this accepts the value rounded either way, as earlier refunds may require. */
 function isProductValue(order: OrderDetails, skus: readonly string[], amount: number): boolean {
   const values = listUnrefundedValues(order, skus)
   if (!isWholeUnitCurrency(order.payment?.currency)) return values.has(amount)
