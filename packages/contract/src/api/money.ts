@@ -164,7 +164,7 @@ export function calculateRefundBalance(order: RefundableOrder): RefundBalance {
 /** Stripe counts these currencies in hundredths, but accepts only whole units. */
 export const isWholeUnitCurrency = (currency?: string): boolean => currency === 'ISK' || currency === 'UGX'
 
-/** Makes a refund whole if Stripe requires that. Rounding up never changes whether an order is owed something. */
+/** Rounds a refund up to whole units if Stripe requires that. This never changes whether anything is owed. */
 export function roundUpRefund(amount: number, payment: RefundableOrder['payment']): number {
   return isWholeUnitCurrency(payment?.currency) ? Math.ceil(amount) : amount
 }

@@ -30,7 +30,7 @@ interface LostPayment {
   readonly amount?: number
   /** The names of its products. */
   readonly names?: readonly string[]
-  /** Since when the live key hasn't found it at Stripe. It's cleared once the payment is found again. */
+  /** When the live key stopped finding it at Stripe. Cleared once the payment is found again. */
   readonly unseenSince?: number
 }
 

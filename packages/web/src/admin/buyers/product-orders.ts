@@ -59,8 +59,16 @@ export const listOrderNumbers = (rows: readonly ProductOrder[]): number[] => row
 export const sumPlannedRefunds = (rows: readonly ProductOrder[]): number =>
   sumAmounts(rows.map(({ plan }) => (plan.status === 'ready' ? plan.amount : 0)))
 
+interface RefundSummary {
+  readonly amount: number
+  readonly orderCount: number
+  readonly includesPending: boolean
+  /** How many of the product's refunded orders have a pending refund, from this run or an earlier one. */
+  readonly pendingCount: number
+}
+
 /** What a run has refunded, given the orders as they are now. A pending refund counts, since it has been issued. */
-export function summarizeRefunds(finished: readonly ProductOrder[], rows: readonly ProductOrder[]) {
+export function summarizeRefunds(finished: readonly ProductOrder[], rows: readonly ProductOrder[]): RefundSummary {
   const done = selectByStatus(rows, 'done')
   const doneNumbers = new Set(listOrderNumbers(done))
   const pending = new Set(listOrderNumbers(done.filter(({ order }) => order.payment?.pendingRefunds)))
