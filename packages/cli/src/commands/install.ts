@@ -47,10 +47,18 @@ export function installOptionalTools(name: keyof typeof optionalTools): void {
   copyFileSync(lockfile, stamp)
 }
 
-/** Outside a terminal, pnpm prints a line for each step of its progress, so its output is shown only if it fails. */
+/**
+ * Outside a terminal, pnpm prints a line for each step of its progress, so its output is shown only if it fails.
+ *
+ * The user's Node.js may be too old for pnpm 11. In the project's directory, npx runs it on the packaged one instead.
+ */
 export function runInstaller(command: string, args: readonly string[]): number | null {
   const target = process.stderr.isTTY ? process.stderr.fd : 'pipe'
-  const { status, error, output } = spawnSync(command, args, { stdio: ['ignore', target, target], encoding: 'utf8' })
+  const { status, error, output } = spawnSync(command, args, {
+    cwd: projectRoot,
+    stdio: ['ignore', target, target],
+    encoding: 'utf8',
+  })
   if (error !== undefined) throw error
 
   if (status !== 0) process.stderr.write(output.join(''))
