@@ -291,14 +291,14 @@ t.test('credentials that expire soon are accepted if the SDK can renew them', as
   await t.rejects(check('exported'), { message: /^the credentials expire in 1\d minutes/ })
 })
 
-t.test("the quota check ignores EC2's obsolete instance limit", async t => {
+t.test("the quota check ignores EC2's obsolete instance limit, and the addresses that AWS manages", async t => {
   const attribute = (AttributeName: string, value: number) => {
     return { AttributeName, AttributeValues: [{ AttributeValue: String(value) }] }
   }
 
   const checkQuota = async (ips: number) => {
     const AccountAttributes = [attribute('max-instances', 0), attribute('vpc-max-elastic-ips', 5)]
-    const Addresses = Array.from({ length: ips }, () => ({}))
+    const Addresses = [...Array.from({ length: ips }, () => ({})), { ServiceManaged: 'alb' }, { ServiceManaged: 'nlb' }]
     const { aws } = mockAwsClient({
       DescribeAccountAttributes: { AccountAttributes },
       DescribeAddresses: { Addresses },
@@ -350,6 +350,24 @@ t.test('waiting for a snapshot ends when it completes, fails or times out', asyn
   t.strictSame(output, ['  0% copied', '  45% copied'])
   await t.rejects(wait(60_000, ['pending', '9%'], ['error', '9%']), { message: 'snap-1 failed: the key is gone' })
   await t.rejects(wait(0, ['pending', '9%']), { message: /^snap-1 is not complete after 0 minutes; AWS keeps copying/ })
+})
+
+t.test("a new snapshot that EC2 can't find yet is waited for, but not forever", async t => {
+  const wait = async (errorName, failures) => {
+    let requests = 0
+    const send = async () => {
+      if (++requests <= failures) throw Object.assign(new Error('EC2 refused'), { name: errorName })
+      return { Snapshots: [{ State: 'completed' }] }
+    }
+
+    const aws = new AwsClient(Object.assign(Object.create(ec2.EC2Client.prototype), { send }), 'us-east-1')
+    const outcome = await waitForSnapshot(aws, 'snap-1', 1).catch(error => error.name)
+    return [outcome ?? 'completed', requests]
+  }
+
+  t.strictSame(await wait('InvalidSnapshot.NotFound', 2), ['completed', 3])
+  t.strictSame(await wait('InvalidSnapshot.NotFound', 100), ['InvalidSnapshot.NotFound', 24])
+  t.strictSame(await wait('UnauthorizedOperation', 1), ['UnauthorizedOperation', 1])
 })
 
 t.test("a domain that doesn't resolve to the instance gets DNS instructions", async t => {

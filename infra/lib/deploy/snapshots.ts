@@ -9,6 +9,8 @@ import { recordBackup } from './shop-api.ts'
 /** How long a snapshot may take. A volume's first snapshot copies everything; later ones copy only the changes. */
 const snapshotTimeoutMs = 3_600_000
 const defaultPollIntervalMs = 5_000
+/** How many polls may find no snapshot. At the default interval, they take two minutes. */
+const maxPollsUntilVisible = 24
 
 /** Snapshots the data volume without stopping the shop, and prints how to restore the snapshot. */
 export async function backUpToSnapshot(deployment: Deployment): Promise<number> {
@@ -45,7 +47,7 @@ export async function waitForSnapshot(
   const deadline = performance.now() + timeoutMs
   let lastProgress = ''
   while (true) {
-    const { state, progress, reason } = await aws.describeSnapshot(id)
+    const { state, progress, reason } = await describeNewSnapshot(aws, id, pollIntervalMs)
     if (state === 'completed') return
     if (state === 'error') throw new DeployError(`${id} failed: ${reason}`)
 
@@ -55,6 +57,24 @@ export async function waitForSnapshot(
       throw new DeployError(
         `${id} is not complete after ${timeoutMs / 60_000} minutes; AWS keeps copying it, and its console shows the progress`,
       )
+    }
+
+    await sleep(pollIntervalMs)
+  }
+}
+
+/** Right after EC2 has created a snapshot, it may still answer that there is no such snapshot. */
+async function describeNewSnapshot(
+  aws: AwsClient,
+  id: string,
+  pollIntervalMs: number,
+): ReturnType<AwsClient['describeSnapshot']> {
+  for (let poll = 1; ; poll++) {
+    try {
+      return await aws.describeSnapshot(id)
+    } catch (error) {
+      const isNotFound = error instanceof Error && error.name === 'InvalidSnapshot.NotFound'
+      if (!isNotFound || poll === maxPollsUntilVisible) throw error
     }
 
     await sleep(pollIntervalMs)
