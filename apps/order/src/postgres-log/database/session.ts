@@ -1,7 +1,7 @@
-import type { Socket } from 'node:net'
 import { getPostgresHost, splitPostgresUrl } from '@bazaar/contract'
 import pg from 'pg'
 import { type PreparedStatement, statements } from '../sql/statements.ts'
+import { connectClient, createClient, destroyConnection } from './connection.ts'
 import {
   connectionPoolerError,
   type DatabaseError,
@@ -9,12 +9,6 @@ import {
   readOnlyDatabaseError,
   standbyServerError,
 } from './errors.ts'
-
-/**
- * How long a server may be silent during each step of connecting. It's short, because a failover waits until each
- * server responds or times out.
- */
-const connectStepTimeoutMs = 1000
 
 /** The default timeout for a query. */
 const defaultQueryTimeoutMs = 10_000
@@ -98,7 +92,14 @@ export class PostgresSession {
    */
   static async open(url: string, applicationName: string): Promise<PostgresSession> {
     const servers = splitPostgresUrl(url)
-    const results = await Promise.allSettled(servers.map(server => PostgresSession.#connect(server, applicationName)))
+    const primaryFound = Promise.withResolvers<void>()
+    const results = await Promise.allSettled(
+      servers.map(async server => {
+        const session = await PostgresSession.#connect(server, applicationName, primaryFound.promise)
+        primaryFound.resolve()
+        return session
+      }),
+    )
 
     const sessions = results.filter(result => result.status === 'fulfilled').map(result => result.value)
     if (sessions.length === 1) return sessions[0] as PostgresSession
@@ -108,9 +109,8 @@ export class PostgresSession {
     throw combineConnectionErrors(servers, errors)
   }
 
-  static async #connect(url: string, applicationName: string): Promise<PostgresSession> {
-    const client = new pg.Client({
-      connectionString: url,
+  static async #connect(url: string, applicationName: string, primaryFound: Promise<void>): Promise<PostgresSession> {
+    const client = createClient(url, {
       connectionTimeoutMillis: defaultQueryTimeoutMs,
       query_timeout: defaultQueryTimeoutMs,
       keepAlive: true,
@@ -120,10 +120,7 @@ export class PostgresSession {
     // Without a listener, an error event would crash the process. The failing query already reports the error.
     client.on('error', () => {})
     try {
-      const socket = getSocket(client)
-      socket.setTimeout(connectStepTimeoutMs, () => socket.destroy(new Error('timeout expired')))
-      await client.connect()
-      socket.setTimeout(0)
+      await connectClient(client, primaryFound)
 
       const { rows } = await client.query({ text: serverStatusSql, rowMode: 'array' })
       const [isStandby, readOnlySetting, sessionMark] = rows[0] ?? []
@@ -308,13 +305,4 @@ async function readTimeline(client: pg.Client): Promise<number> {
   const text = 'SELECT substr(pg_walfile_name(pg_current_wal_lsn()), 1, 8)'
   const { rows } = await client.query({ text, rowMode: 'array' }).catch(() => ({ rows: [] as string[][] }))
   return Number.parseInt(rows[0]?.[0] ?? '0', 16)
-}
-
-/** Closes the connection immediately, because a graceful close would wait for a hung server. */
-function destroyConnection(client: pg.Client): void {
-  getSocket(client).destroy()
-}
-
-function getSocket(client: pg.Client): Socket {
-  return (client as unknown as { connection: { stream: Socket } }).connection.stream
 }
