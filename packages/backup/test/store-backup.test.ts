@@ -153,7 +153,7 @@ t.test("a backup stops before it takes the disk's last free space", async t => {
 t.test('a disk that fills up during a backup is noticed within 1 MiB, and takes a backup once it is freed', async t => {
   const mebibyte = 2 ** 20
   // In blocks of 1 MiB. A disk of this size keeps 50 of them free, and a write needs one more than its own size.
-  const disk = { bsize: mebibyte, blocks: 1000, bavail: 52 }
+  const disk = { bsize: 256 * mebibyte, frsize: mebibyte, blocks: 1000, bavail: 52 }
   const { restore } = t.capture(fs, 'statfs', async () => disk)
   syncBuiltinESMExports()
   t.teardown(() => {

@@ -2,6 +2,7 @@
 
 export * from './bodies.ts'
 export * from './classroom-file.ts'
+export * from './disk-space.ts'
 export * from './encryption.ts'
 export * from './files.ts'
 export * from './key-pair.ts'

@@ -13,7 +13,7 @@ import {
 import { statfs } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { promisify } from 'node:util'
-import { localFileStorage, syncDirectory } from '@bazaar/data-directory'
+import { localFileStorage, syncDirectory, toDiskSpace } from '@bazaar/data-directory'
 import { Histogram } from '@bazaar/service'
 
 const fdatasyncInThread = promisify(fdatasync)
@@ -79,10 +79,7 @@ export const realDisk: Disk = {
   open: path => openDiskFile(path),
   exists: async path => statSync(path, { throwIfNoEntry: false }) !== undefined,
   rename: localFileStorage.rename,
-  async getFreeBytes(path) {
-    const { bavail, bsize } = await statfs(dirname(path))
-    return bavail * bsize
-  },
+  getFreeBytes: async path => toDiskSpace(await statfs(dirname(path))).freeBytes,
 }
 
 class RealFile implements DiskFile {

@@ -1,7 +1,7 @@
 import { mkdir, readdir, readFile, rename, rm, statfs, writeFile } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { BazaarError, bodyIdPattern } from '@bazaar/contract'
-import { syncDirectory } from '@bazaar/data-directory'
+import { type DiskSpace, syncDirectory, toDiskSpace } from '@bazaar/data-directory'
 
 /** A replica's own copies of bodies. The simulator has its own implementation. */
 export interface BodyDirectory {
@@ -11,7 +11,7 @@ export interface BodyDirectory {
   /** Resolves once the body is on disk. After a crash, it is either complete or absent. */
   write(id: string, bytes: Buffer): Promise<void>
   remove(id: string): Promise<void>
-  getDiskSpace(): Promise<{ freeBytes: number; totalBytes: number }>
+  getDiskSpace(): Promise<DiskSpace>
 }
 
 /** Opens a directory with one file per body, and deletes the partial files that a crash has left there. */
@@ -49,10 +49,7 @@ export async function openBodyDirectory(path: string): Promise<BodyDirectory> {
       await syncDirectory(path)
     },
 
-    async getDiskSpace() {
-      const { bavail, blocks, bsize } = await statfs(dirname(path))
-      return { freeBytes: bavail * bsize, totalBytes: blocks * bsize }
-    },
+    getDiskSpace: async () => toDiskSpace(await statfs(dirname(path))),
   }
 }
 

@@ -1,4 +1,5 @@
 import { statfs } from 'node:fs/promises'
+import { toDiskSpace } from '@bazaar/data-directory'
 import { DestinationError } from '../destinations/destination.ts'
 import type { BackupOutput } from '../format/backup-file.ts'
 
@@ -29,8 +30,8 @@ async function assertSpaceLeft(directory: string, neededBytes: number): Promise<
   const disk = await statfs(directory).catch(() => null)
   if (disk === null) return
 
-  const freeBytes = disk.bavail * disk.bsize
-  if (freeBytes - neededBytes >= Math.min(reservedBytes, disk.blocks * disk.bsize * reservedShare)) return
+  const { freeBytes, totalBytes } = toDiskSpace(disk)
+  if (freeBytes - neededBytes >= Math.min(reservedBytes, totalBytes * reservedShare)) return
 
   const problem = `the disk of ${directory} is almost full`
   throw new DestinationError('full', `${problem}; free up space, or choose another directory with --backup-to`)
