@@ -1,7 +1,7 @@
 import type { ShippingMethod } from '@bazaar/contract'
 import { expandCountries } from '@bazaar/contract/api/shipping-rules'
 import t from 'tap'
-import { validateSettingsChange } from '../src/store/settings/settings-rules.ts'
+import { validateMailAccountChange, validateSettingsChange } from '../src/store/settings/settings-rules.ts'
 import { defaultSettings } from '../src/store/storage/stored-settings.ts'
 
 const method = (title: string, ...countries: string[]): ShippingMethod => ({ title, countries, price: 5 })
@@ -44,4 +44,19 @@ t.test('custom tax wording needs its text', async t => {
     () => validateSettingsChange(defaultSettings, { ...defaultSettings, taxNote: 'custom' }),
     /taxText is missing/,
   )
+})
+
+t.test('an unusable address that an older release saved blocks no other change, and can be replaced', async t => {
+  const settings = { ...defaultSettings, contactEmail: 'help@example..org' }
+  t.doesNotThrow(() => validateSettingsChange(settings, { ...settings, name: 'Band' }))
+  t.doesNotThrow(() => validateSettingsChange(settings, { ...settings, contactEmail: null }))
+  t.throws(() => validateSettingsChange(settings, { ...settings, contactEmail: 'shop@example..org' }), {
+    reason: 'INVALID',
+  })
+
+  const account = { host: 'localhost', from: 'mailto:shop@example.org' }
+  t.doesNotThrow(() => validateMailAccountChange(account, { ...account, port: 465 }))
+  for (const from of ["o'brien+shop@example.org", 'shop@bücher.example', 'büro@example.org', 'shop@localhost']) {
+    t.doesNotThrow(() => validateMailAccountChange(account, { ...account, from }), from)
+  }
 })

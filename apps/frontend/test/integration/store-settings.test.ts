@@ -66,6 +66,23 @@ t.test('the saved email password is kept for the same host, and never offered to
   t.equal(store.mailAccount?.password, undefined, "an account without a sign-in doesn't inherit it either")
 })
 
+t.test("an address that emails can't be sent from or to is rejected, and nothing is saved", async t => {
+  const { store, editor } = await start(t, new FakeRecordLog())
+
+  for (const address of ['mailto:shop@example.org', 'shop@example..org', '.shop@example.org']) {
+    await t.rejects(editor.change({ mail: { ...account, password, from: address } }), {
+      reason: 'INVALID',
+      message: 'mail.from must be an email address, such as shop@example.org',
+    })
+    await t.rejects(editor.change({ contactEmail: address }), {
+      reason: 'INVALID',
+      message: 'contactEmail must be an email address, such as shop@example.org',
+    })
+  }
+
+  t.strictSame([store.mailAccount, store.settings.contactEmail], [null, null])
+})
+
 t.test("an email account doesn't replace a Stripe API key that another owner's token can unlock", async t => {
   const log = new FakeRecordLog()
   const first = await start(t, log)

@@ -19,7 +19,7 @@ import type { StoreSecrets, StoreSettings } from '../storage/stored-settings.ts'
 import { isTestKey, StripeGateway } from '../stripe/gateway.ts'
 import { checkApiKey } from '../stripe/key-check.ts'
 import type { OnlineStore } from './online-store.ts'
-import { validateSettingsChange } from './settings-rules.ts'
+import { validateMailAccountChange, validateSettingsChange } from './settings-rules.ts'
 import type { TaxCodeCheck } from './tax-code-check.ts'
 
 export interface SettingsEditorDeps {
@@ -107,6 +107,7 @@ export class SettingsEditor {
 
     const newSettings = { ...store.settings, ...settings, currency }
     validateSettingsChange(store.settings, newSettings)
+    if (mail) validateMailAccountChange(store.mailAccount, mail)
 
     const account = mail && addSavedPassword(mail, store.mailAccount)
     if (account) await verifyMailAccount(account)

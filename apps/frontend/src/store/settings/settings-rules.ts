@@ -1,5 +1,6 @@
-import { BazaarError, type ShippingMethod } from '@bazaar/contract'
+import { BazaarError, type MailAccount, type ShippingMethod } from '@bazaar/contract'
 import { findCountryProblem, findNewDuplicateTitle } from '@bazaar/contract/api/shipping-rules'
+import MimeNode from 'nodemailer/lib/mime-node'
 import type { StoreSettings } from '../storage/stored-settings.ts'
 
 /**
@@ -11,10 +12,26 @@ import type { StoreSettings } from '../storage/stored-settings.ts'
 export function validateSettingsChange(saved: StoreSettings, changed: StoreSettings): void {
   validateTitles(saved.delivery, changed.delivery)
   validateCountries(saved.delivery, changed.delivery)
+  validateAddress('contactEmail', saved.contactEmail, changed.contactEmail)
 
   if (changed.taxNote === 'custom' && changed.taxText.trim() === '') {
     throw new BazaarError('INVALID', 'taxText is missing: enter your own wording, or choose another taxNote')
   }
+}
+
+/** Like `validateSettingsChange`, for the email account. @throws BazaarError `INVALID` */
+export function validateMailAccountChange(saved: MailAccount | null, changed: MailAccount): void {
+  validateAddress('mail.from', saved?.from ?? null, changed.from)
+}
+
+/** Nodemailer refuses some addresses that fit the schema, such as `mailto:a@x` and `a@x..y`, so it decides. */
+function validateAddress(name: string, saved: string | null, address: string | null): void {
+  if (address === null || address === saved) return
+
+  const refused = new MimeNode().setHeader('From', { name: '', address }).getRefusedAddresses()
+  if (refused.from === false) return
+
+  throw new BazaarError('INVALID', `${name} must be an email address, such as shop@example.org`)
 }
 
 function validateTitles(saved: readonly ShippingMethod[], methods: readonly ShippingMethod[]): void {

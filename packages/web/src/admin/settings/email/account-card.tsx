@@ -184,7 +184,9 @@ function parseAccount(draft: AccountDraft, saved: SavedAccount): { account: Mail
     draft.user.trim() !== '' || Boolean(saved?.user) || mailPresets.some(preset => preset.host === host)
 
   const errors: FieldErrors = {}
-  if (!emailPattern.test(from)) errors.from = t('Enter an email address, such as shop@example.org.')
+  if (from !== saved?.from && !emailPattern.test(from)) {
+    errors.from = t('Enter an email address, such as shop@example.org.')
+  }
   if (!/^[\w.:-]{1,253}$/.test(host)) errors.host = t('Enter the server’s name, such as smtp.example.org.')
   if (port < 1 || port > 65_535) errors.port = t('Enter a port number, usually 465 or 587.')
   if (needsPassword && !hasPassword) errors.password = t('Enter the password for this mail server.')

@@ -11,7 +11,8 @@ import type { OwnerSettings } from './store-settings.ts'
 /** The server's limit for `maxItemsPerProduct`. */
 const maxCartLimit = 100_000
 
-export const emailPattern = /^[^\s@<>",;]{1,64}@[^\s@<>",;]{1,255}$/
+/** Catches the usual slips, such as a pasted `mailto:` or a doubled dot in the domain. The server checks the rest. */
+export const emailPattern = /^[^\s@<>",;:]{1,64}@(?!\.|.*\.\.)[^\s@<>",;]{1,255}$/
 
 export type PolicyDraft = { title: string; text: string }
 
