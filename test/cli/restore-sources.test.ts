@@ -19,6 +19,7 @@ const pathOf = (name: string): string => join(shop.directory, name)
 // The clock was wrong when the older backup was made.
 const olderName = 'bazaar-aaaaaaaaaaaa-000007-20990101T030000Z.jsonl'
 const newestName = 'bazaar-aaaaaaaaaaaa-000008-20260131T030000Z.jsonl'
+const renumberedName = 'bazaar-aaaaaaaaaaaa-000001-20260202T030000Z.jsonl'
 const otherShopName = 'bazaar-bbbbbbbbbbbb-000001-20260201T030000Z.jsonl'
 
 await shop.up()
@@ -98,6 +99,7 @@ t.test('a bucket', { skip: s3SkipReason }, async t => {
   fillDirectory(join(server.bucketDirectory, 'shop'), { ...bothBackups, 'by-hand.copy': older })
   fillDirectory(join(server.bucketDirectory, 'damaged'), { ...bothBackups, [newestName]: damaged })
   fillDirectory(join(server.bucketDirectory, 'shared'), { ...bothBackups, [otherShopName]: older })
+  fillDirectory(join(server.bucketDirectory, 'merged'), { ...bothBackups, [renumberedName]: newest })
 
   await t.test('a failure says what to do, and leaves nothing behind', async t => {
     const previous = `Run the same command with:\n  ${url}/damaged/${olderName}\n`
@@ -105,6 +107,7 @@ t.test('a bucket', { skip: s3SkipReason }, async t => {
       [[`${url}/damaged`], previous],
       [[`${url}/damaged/${newestName}`, '--since', '2020-01-01'], previous],
       [[`${url}/shared`], new RegExp(`has backups of 2 shops:.*${newestName}.*${otherShopName}`, 's')],
+      [[`${url}/merged`], new RegExp(`dates disagree.*merged/${newestName}.*merged/${renumberedName}`, 's')],
       [[`${url}/typo`], /^bazaar: there are no nightly backups in s3:\/\/shop-backups\/typo;/],
       [['s3://typo'], /^bazaar: \S+ has no bucket named typo;/],
     ]

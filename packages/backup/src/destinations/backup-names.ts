@@ -42,7 +42,7 @@ export function parseStoredBackup({ name, bytes }: StoredFile): StoredBackup | n
   return { name, bytes, shopId, sequence: Number(sequence), madeAt }
 }
 
-/** Returns the backups of all shops. Each shop's newest comes first. */
+/** Returns the backups of all shops. Each shop's highest number comes first. */
 export async function listStoredBackups(destination: BackupDestination): Promise<StoredBackup[]> {
   const files = await destination.list()
   return files.flatMap(file => parseStoredBackup(file) ?? []).sort(compareNewestFirst)

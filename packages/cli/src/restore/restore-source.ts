@@ -16,6 +16,7 @@ import { shellQuote } from '@bazaar/contract'
 import { alignLeft, formatCount, formatTextTable } from '../terminal/format.ts'
 import { CommandLineError } from '../terminal/index.ts'
 import { promptUser } from '../terminal/prompt.ts'
+import { findNewestCandidates, findPreviousBackup } from './backup-order.ts'
 import { promptForRegion, resolveBucket } from './bucket-prompts.ts'
 
 export interface RestoreSource {
@@ -92,8 +93,8 @@ function createSource(destination: BackupDestination, name: string): RestoreSour
     if (stored === null) return null
 
     const backups = await listStoredBackups(destination).catch(() => [])
-    const previous = backups.find(({ shopId, sequence }) => shopId === stored.shopId && sequence < stored.sequence)
-    if (previous === undefined) return null
+    const previous = findPreviousBackup(backups, stored, Date.now())
+    if (previous === null) return null
 
     const location = shellQuote(locate(destination, previous.name))
     return `The backup before it is from ${formatBackupDate(previous)}. Run the same command with:\n  ${location}`
@@ -102,11 +103,11 @@ function createSource(destination: BackupDestination, name: string): RestoreSour
   return { name: locate(destination, name), file: null, stored, read: () => destination.get(name), suggestPrevious }
 }
 
-/** Returns the name of the newest backup. If several shops have backups here, the user has to choose. */
+/** Returns the name of the newest backup. If several backups could be meant, the user has to choose. */
 async function chooseBackup(destination: BackupDestination, backups: readonly StoredBackup[]): Promise<string> {
   const place = destination.describe()
-  const shopIds = new Set(backups.map(({ shopId }) => shopId))
-  const newest = [...shopIds].flatMap(id => backups.find(({ shopId }) => shopId === id) ?? [])
+  const shopIds = [...new Set(backups.map(({ shopId }) => shopId))]
+  const newest = shopIds.flatMap(shopId => findNewestCandidates(backups, shopId, Date.now()))
 
   const [first] = newest
   if (first === undefined) {
@@ -114,6 +115,8 @@ async function chooseBackup(destination: BackupDestination, backups: readonly St
   }
   if (newest.length === 1) return first.name
 
+  const isOnePerShop = newest.length === shopIds.length
+  const subject = isOnePerShop ? 'shop' : 'backup'
   const rows = newest.map((backup, index) => [
     String(index + 1),
     formatBackupDate(backup),
@@ -121,11 +124,17 @@ async function chooseBackup(destination: BackupDestination, backups: readonly St
     formatCount(backup.sequence),
     shellQuote(locate(destination, backup.name)),
   ])
-  const table = formatTextTable(['shop', alignLeft('newest backup'), 'size', 'backups made', alignLeft('file')], rows)
-  const listing = `${place} has backups of ${newest.length} shops:\n${table}`
+  const headings = [subject, alignLeft(isOnePerShop ? 'newest backup' : 'date'), 'size', 'backups made']
+  const table = formatTextTable([...headings, alignLeft('file')], rows)
+
+  const findings = [
+    ...(shopIds.length > 1 ? [`backups of ${shopIds.length} shops`] : []),
+    ...(isOnePerShop ? [] : ['backups whose numbers and dates disagree about which is the newest']),
+  ]
+  const listing = `${place} has ${findings.join(', and ')}:\n${table}`
 
   if (process.stdin.isTTY) console.log(listing)
-  const answer = await promptUser(`Which shop do you want to restore? [1-${newest.length}] `)
+  const answer = await promptUser(`Which ${subject} do you want to restore? [1-${newest.length}] `)
   if (answer === null) throw new CommandLineError(`${listing}\nRun the same command with one of these files.`)
 
   const chosen = newest[Number(answer) - 1]

@@ -1,0 +1,31 @@
+/**
+ * Orders a shop's nightly backups, whose numbers and dates can both mislead. The numbers start again at 1 after the
+ * old backups are moved away, and the dates come from a clock that may have been wrong. A date in the future is
+ * certainly wrong, so it's ignored.
+ *
+ * Both functions expect `backups` in the order of `listStoredBackups`, with the highest number first.
+ */
+import type { StoredBackup } from '@bazaar/backup'
+
+/** Returns the shop's backup with the highest number, and then its latest one if the dates contradict that. */
+export function findNewestCandidates(backups: readonly StoredBackup[], shopId: string, nowMs: number): StoredBackup[] {
+  const own = backups.filter(backup => backup.shopId === shopId)
+  const dated = own.filter(({ madeAt }) => madeAt <= nowMs)
+  const [latest] = dated.toSorted((a, b) => b.madeAt - a.madeAt)
+
+  const highest = own.slice(0, 1)
+  return latest === undefined || latest === dated[0] ? highest : [...highest, latest]
+}
+
+/** Returns the backup to try if `unusable` can't be restored: the latest one with a lower number or an earlier date. */
+export function findPreviousBackup(
+  backups: readonly StoredBackup[],
+  unusable: StoredBackup,
+  nowMs: number,
+): StoredBackup | null {
+  const isDated = unusable.madeAt <= nowMs
+  const earlier = backups.filter(
+    ({ sequence, madeAt }) => sequence < unusable.sequence || (isDated && madeAt < unusable.madeAt),
+  )
+  return findNewestCandidates(earlier, unusable.shopId, nowMs).at(-1) ?? null
+}
