@@ -55,6 +55,26 @@ t.test('an exiting process waits for a slow reader to take its last line', async
   t.match(await text(child.stdout), '"msg":"something broke"}\n')
 })
 
+t.test('the fatal line arrives although the queue is full, and every other line arrives or is counted', async t => {
+  const child = startFixture(t, 150_000, 'fatal')
+  await logUnread(child)
+
+  const lines = (await text(child.stdout)).trimEnd().split('\n')
+  const messages: string[] = lines.map(line => JSON.parse(line).msg)
+  t.equal(messages.pop(), 'something broke')
+
+  let nextNumber = 1
+  const firstWrongMessage = messages.find(message => {
+    const gap = /^dropped (\d+) log lines/.exec(message)
+    if (gap === null) return message !== `línea ${nextNumber++}`
+
+    nextNumber += Number(gap[1])
+    return false
+  })
+  t.equal(firstWrongMessage, undefined)
+  t.equal(nextNumber, 150_001)
+})
+
 t.test("a stalled reader doesn't block the process, and later gets every line in order", async t => {
   const child = startFixture(t, manyLines, 'idle')
   await logUnread(child)
