@@ -117,7 +117,9 @@ export function handleClientError(
   socket: Socket,
   pendingRequests: PendingRequestTracker,
 ): void {
-  if (error.code === 'ECONNRESET') {
+  // Browsers open connections before they need them, and would take an error on one for their next request's response.
+  const isUnused = socket.bytesRead === 0
+  if (isUnused || error.code === 'ECONNRESET') {
     socket.destroy()
     return
   }
