@@ -1,13 +1,12 @@
-import { closeSync, openSync, readdirSync, readSync, statSync } from 'node:fs'
+import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { connectCluster } from '@bazaar/cluster'
 import { localFilePath, pathExists } from '@bazaar/data-directory'
 import { findUnitByPid } from '../systemd/systemctl.ts'
 import { CommandLineError, dataOption, defineCommand, enterDataDirectory } from '../terminal/index.ts'
+import { LogTail } from './log-tail.ts'
 
-/** How much of the end of each log to show initially. */
-const initialTailBytes = 16_384
 const pollIntervalMs = 250
 const logExtension = '.log'
 
@@ -36,23 +35,26 @@ export const logsCommand = defineCommand({
     const logDirectory = localFilePath(dataDirectory, 'processLogs')
     const names = selectLogs(logDirectory, args.name)
 
-    const tails = names.map(name => {
+    const logs = names.map(name => {
+      const tail = new LogTail(join(logDirectory, name + logExtension))
       const prefix = names.length > 1 ? `${name}  ` : ''
-      return createTail(join(logDirectory, name + logExtension), prefix)
+      return { tail, readNewLines: createLineReader(tail, prefix) }
     })
-    printNewLines(tails)
+    const readers = logs.map(log => log.readNewLines)
+    printNewLines(readers)
     await printJournalHint(dataDirectory)
 
     while (args.follow) {
       await sleep(pollIntervalMs)
-      printNewLines(tails)
+      printNewLines(readers)
     }
+    for (const { tail } of logs) tail.close()
   },
 })
 
 /** Prints the lines of all logs in the order in which things happened. */
-function printNewLines(tails: readonly (() => LogLine[])[]): void {
-  const lines = tails.flatMap(readNewLines => readNewLines())
+function printNewLines(readers: readonly (() => LogLine[])[]): void {
+  const lines = readers.flatMap(readNewLines => readNewLines())
   for (const { text } of lines.sort((a, b) => a.time.localeCompare(b.time))) console.log(text)
 }
 
@@ -74,34 +76,13 @@ async function printJournalHint(dataDirectory: string): Promise<void> {
   if (unit !== null) console.error(`the output of bazaar up is in the journal: journalctl --unit ${unit}`)
 }
 
-/** Returns a function that reads a file's new lines. Like `tail -F`, it follows the file across log rotation. */
-function createTail(path: string, prefix: string): () => LogLine[] {
-  const initialStats = statSync(path)
-  let inode = initialStats.ino
-  let offset = Math.max(0, initialStats.size - initialTailBytes)
-
-  // Reading may start in the middle of a line. If so, an ellipsis marks the missing part.
-  let partialLine = offset > 0 ? '…' : ''
+/** Returns a function that reads a log's new lines, each with its time and the prefix. */
+function createLineReader(tail: LogTail, prefix: string): () => LogLine[] {
   let time = ''
 
-  return () => {
-    const stats = statSync(path, { throwIfNoEntry: false })
-    if (stats === undefined) return []
-
-    const wasRotated = stats.ino !== inode || stats.size < offset
-    if (wasRotated) offset = 0
-    inode = stats.ino
-
-    const bytes = Buffer.alloc(stats.size - offset)
-    const fd = openSync(path, 'r')
-    offset += readSync(fd, bytes, 0, bytes.length, offset)
-    closeSync(fd)
-
-    const lines = (partialLine + bytes).split('\n')
-    partialLine = lines.pop() as string
-    return lines.map(line => {
+  return () =>
+    tail.readNewLines().map(line => {
       time = timePattern.exec(line)?.[1] ?? time
       return { time, text: prefix + line }
     })
-  }
 }
