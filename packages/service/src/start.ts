@@ -9,6 +9,12 @@ import { watchSupervisor } from './supervisor-pipe.ts'
 /** How long a process may take to stop, in ms. After that it exits with status 1. */
 export const gracefulShutdownTimeoutMs = 5_000
 
+/**
+ * The signals of a crash, which must kill the process. With a listener, Node would return to the instruction that
+ * failed, and the process would spin forever.
+ */
+const crashSignals: closeWithGrace.Signals[] = ['SIGSEGV', 'SIGBUS', 'SIGFPE', 'SIGILL', 'SIGTRAP', 'SIGABRT']
+
 /** How many new connections may wait to be accepted. This is the most that Linux allows by default. */
 const backlog = 4096
 
@@ -37,17 +43,20 @@ export async function startService({ listeners, isSupervised, onStop }: StartSer
 
   const { log } = listeners[0].app
   let shutdown: Promise<void> | undefined
-  const grace = closeWithGrace({ delay: gracefulShutdownTimeoutMs, logger: log }, async ({ err }) => {
-    if (err !== undefined) {
-      log.fatal({ err: withSourceLines(err) })
-      process.exit(1)
-    }
+  const grace = closeWithGrace(
+    { delay: gracefulShutdownTimeoutMs, logger: log, skip: crashSignals },
+    async ({ err }) => {
+      if (err !== undefined) {
+        log.fatal({ err: withSourceLines(err) })
+        process.exit(1)
+      }
 
-    // A signal and the end of standard input often arrive together, but the shutdown must run only once.
-    if (shutdown === undefined) log.info('stopping')
-    shutdown ??= Promise.all(listeners.map(({ app }) => app.close())).then(() => onStop?.())
-    await shutdown
-  })
+      // A signal and the end of standard input often arrive together, but the shutdown must run only once.
+      if (shutdown === undefined) log.info('stopping')
+      shutdown ??= Promise.all(listeners.map(({ app }) => app.close())).then(() => onStop?.())
+      await shutdown
+    },
+  )
 
   if (isSupervised) watchSupervisor(grace.close)
   for (const listener of listeners) await listen(listener.app, listener.listen)
@@ -80,6 +89,11 @@ async function listenOnSocket(app: Service, socket: string): Promise<void> {
  */
 async function listenOnInherited(app: Service, count: number): Promise<void> {
   const { server } = app
+
+  // For a file descriptor, Node takes the backlog only as a second argument, which Fastify doesn't pass.
+  const listenOnServer = server.listen.bind(server)
+  server.listen = () => listenOnServer({ fd: firstInheritedFd }, backlog)
+
   // `host` is a dummy. With its default, `localhost`, Fastify would also bind localhost's other addresses, such as ::1.
   await app.listen({ fd: firstInheritedFd, host: '127.0.0.1', listenTextResolver } as object)
 

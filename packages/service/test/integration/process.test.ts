@@ -146,6 +146,18 @@ t.test('an uncaught error is logged and exits the process with status 1', async 
   t.notMatch(service.output(), /stopped/)
 })
 
+for (const signal of ['SIGSEGV', 'SIGBUS', 'SIGFPE', 'SIGILL', 'SIGTRAP', 'SIGABRT'] as const) {
+  t.test(`${signal} kills the process without a graceful shutdown`, async t => {
+    const withoutCoreDump = ['/bin/sh', '-c', 'ulimit -c 0 && exec "$@"', 'sh']
+    const service = startFixture({}, withoutCoreDump)
+    await service.waitForOutput('listening')
+
+    service.child.kill(signal)
+    await service.exitCode
+    t.equal(service.child.signalCode, signal)
+  })
+}
+
 t.test("a request's errors are logged, both before and after its response", async t => {
   const service = startFixture()
   await service.waitForOutput('listening')
