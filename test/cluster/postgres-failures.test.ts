@@ -101,7 +101,7 @@ t.test('the shop handles PostgreSQL failures and misconfiguration', { skip: post
   const standby = await server.standby()
   t.teardown(() => standby.destroy())
 
-  await t.test('if the database is waiting for a dead standby, the shop says so and suggests a fix', async t => {
+  await t.test('if the database is waiting for a dead standby, the shop says so, and the guide has a fix', async t => {
     await buyOneUnit(shop.url)
     standby.kill()
     const message = await waitFor(
@@ -110,10 +110,11 @@ t.test('the shop handles PostgreSQL failures and misconfiguration', { skip: post
     )
     t.match(await shop.runOrThrow('logs'), message)
 
-    const commands = message.split('psql: ')[1]?.split(/(?<=;) /) ?? []
-    t.equal(commands.length, 2)
+    t.equal(message, 'is waiting for a standby to confirm its writes: if this lasts, see docs/operations/postgresql.md')
 
-    for (const command of commands) server.sql(command)
+    const guide = readRepoFile('docs/operations/postgresql.md')
+    const [commands] = /ALTER SYSTEM SET synchronous_standby_names[^`]*/.exec(guide)
+    runProgram('psql', ['-q', '-v', 'ON_ERROR_STOP=1', server.url], commands)
     await waitFor('the shop is ready', async () => (await fetchReadinessError()) === null)
     t.equal(await buyOneUnit(shop.url), 2203)
   })
@@ -131,9 +132,15 @@ t.test('the shop handles PostgreSQL failures and misconfiguration', { skip: post
     t.equal(standby.sql('SELECT max(number) FROM orders'), '2202')
 
     server.kill()
-    await waitFor('the stale server is rejected', async () =>
-      /a standby has replaced this server/.test(await shop.runOrThrow('logs')),
-    )
+    const rejection = /the database is an outdated primary .* stop and start every server/
+    await waitFor('the stale server is rejected', async () => rejection.test(await fetchReadinessError()))
+    t.match((await shop.run('status')).stdout, rejection)
+
+    const alert = await waitFor('the alert', async () => {
+      const { data } = await shop.request('GET', '/alerts')
+      return data?.find(({ kind }) => kind === 'replica-down') ?? null
+    })
+    t.match(alert.message, rejection)
 
     server.start()
     t.equal(await buyOneUnit(shop.url), 2205, "the stale server wasn't used, even while it was the only one up")

@@ -15,47 +15,11 @@ import { describeDatabaseError } from '../../src/postgres-log/database/errors.ts
 import { PostgresSession } from '../../src/postgres-log/database/session.ts'
 import { openCommandForwarding } from '../../src/postgres-log/forwarding/command-forwarding.ts'
 import { minBulkFetchLines } from '../../src/postgres-log/log/log-cache.ts'
-import { openPostgresLog } from '../../src/postgres-log/log/open-postgres-log.ts'
 import type { PostgresLog } from '../../src/postgres-log/log/postgres-log.ts'
 import { statements } from '../../src/postgres-log/sql/statements.ts'
 import { diskFullError } from '../faulty-file.ts'
+import { type DatabaseMember, keepingDirectories, startMember } from '../postgres-member.ts'
 import { type Harness, type Member, runReplicatedLogSuite } from '../replicated-log-suite.ts'
-
-interface DatabaseMember extends Member {
-  readonly warnings: string[]
-  readonly failures: Error[]
-}
-
-/** The data directories of the servers that keep the log's format. */
-const keepingDirectories = new Set<string>()
-
-async function startMember(databaseUrl: string, dataDirectory: string, id: number): Promise<DatabaseMember> {
-  const applied: string[] = []
-  const warnings: string[] = []
-  const failures: Error[] = []
-  const open = openPostgresLog({
-    name: `order-${id}`,
-    id,
-    replicaCount: 3,
-    dataDirectory,
-    databaseUrl,
-    canUpgradeFormat: () => !keepingDirectories.has(dataDirectory),
-    warn: message => warnings.push(message),
-    onFatalError: error => failures.push(error),
-  })
-
-  const log = await open({
-    end: { lastOrder: 0, position: 0, format: 1 },
-    apply: line => void applied.push(line.text),
-    reset: () => void applied.splice(0),
-  })
-  log.onCommitted = lines => {
-    while (lines.next()) applied.push(lines.text)
-  }
-  await log.start()
-
-  return { log, applied, warnings, failures, crash: () => log.stop() }
-}
 
 t.test('PostgreSQL is a replicated log', { skip: postgresSkipReason }, async t => {
   const server = await ReplicatedPostgresServer.create()
@@ -231,7 +195,7 @@ t.test('with a synchronous standby', { skip: postgresSkipReason }, async t => {
 
   await t.test("an address that leads only to the standby isn't called unreachable", async t => {
     const describe = (url: string) => PostgresSession.open(url, 'test').catch(describeDatabaseError)
-    t.match(await describe(standby.url), /^the database is a read-only standby: /)
+    t.equal(await describe(standby.url), 'the database is a read-only standby: the shop is waiting for a primary')
   })
 
   await t.test('a write that only reached the primary is not confirmed, even though it reports success', async t => {

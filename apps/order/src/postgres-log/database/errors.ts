@@ -29,9 +29,13 @@ const encryptionProblems: readonly (readonly [RegExp, string])[] = [
   ],
 ]
 
+/**
+ * Every failover passes through the errors about standbys, and customers can see them. So they only say what the shop
+ * is waiting for: under a failover manager, promoting a standby or changing its settings by hand does harm.
+ */
 export const standbyServerError = createDatabaseError(
   'STANDBY',
-  'the database is a read-only standby: promote it, or point the database URL to the primary',
+  'the database is a read-only standby: the shop is waiting for a primary',
 )
 
 export const readOnlyDatabaseError = createDatabaseError(
@@ -41,9 +45,13 @@ export const readOnlyDatabaseError = createDatabaseError(
 
 export const standbyUnavailableError = createDatabaseError(
   'NO_STANDBY',
-  'the database is waiting for a standby that is not responding: start the standby or, to keep selling with orders ' +
-    "stored on only one server, run these two commands in psql: ALTER SYSTEM SET synchronous_standby_names = ''; " +
-    'SELECT pg_reload_conf();',
+  'the database is waiting for a standby to confirm its writes: if this lasts, see docs/operations/postgresql.md',
+)
+
+export const outdatedPrimaryError = createDatabaseError(
+  'OUTDATED_PRIMARY',
+  'the database is an outdated primary that lacks recent entries: the shop is waiting for the newer one; if that is ' +
+    'gone for good, stop and start every server to go on without those entries (see docs/operations/postgresql.md)',
 )
 
 export const connectionPoolerError = createDatabaseError(
@@ -124,6 +132,7 @@ export function describeDatabaseError(error: unknown): string {
   if (code === standbyServerError.code) return standbyServerError.message
   if (code === readOnlyDatabaseError.code) return readOnlyDatabaseError.message
   if (code === standbyUnavailableError.code) return standbyUnavailableError.message
+  if (code === outdatedPrimaryError.code) return outdatedPrimaryError.message
   if (code === sqlState.tooManyConnections) return 'the database has no free connections'
   return 'the database is unreachable or not responding'
 }

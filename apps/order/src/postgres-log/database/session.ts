@@ -8,10 +8,17 @@ import {
   getConnectionErrorCode,
   readOnlyDatabaseError,
   standbyServerError,
+  standbyUnavailableError,
 } from './errors.ts'
 
 /** The default timeout for a query. */
 const defaultQueryTimeoutMs = 10_000
+
+/**
+ * How long one of several primaries may take to confirm a write. A write that times out has waited long enough for the
+ * next attempt to see it with `isWaitingForStandby`.
+ */
+const confirmationTimeoutMs = 1500
 
 /** How long a statement may wait for a row that another session has locked. */
 const lockTimeoutMs = 1000
@@ -58,8 +65,8 @@ interface QueryResult {
 export class PostgresSession {
   readonly #client: pg.Client
   /**
-   * The highest PostgreSQL timeline among the servers that responded. The number goes up with each failover to a
-   * standby.
+   * The server's PostgreSQL timeline, which goes up with each failover to a standby. If the server was picked among
+   * several primaries, the number is raised above theirs.
    */
   timeline: number
   /** The reject functions of all queued and running queries. */
@@ -250,24 +257,65 @@ function combineConnectionErrors(servers: readonly string[], errors: readonly Da
   return Object.assign(new Error(descriptions.join('; ')), { code: commonCode })
 }
 
-/** Given one session per database server, picks the session whose server has the newest log, and closes the others. */
-async function pickNewestSession(sessions: readonly PostgresSession[]): Promise<PostgresSession> {
-  let newest: PostgresSession | undefined
-  try {
-    const ranked = await Promise.all(sessions.map(async session => ({ session, ...(await readLastEntryId(session)) })))
-    ranked.sort((a, b) => b.term - a.term || b.index - a.index || b.session.timeline - a.session.timeline)
-    newest = ranked[0]?.session as PostgresSession
+/** One of several servers that accept writes, with the term and index of its last log entry. */
+interface Primary {
+  readonly session: PostgresSession
+  readonly term: number
+  readonly index: number
+  readonly isWaitingForStandby: boolean
+}
 
-    // Remember this server as newer than the others. If it fails later and only an outdated server responds, the
-    // replica then rejects that server instead of giving up the entries that are missing there.
-    const otherTimelines = sessions.filter(session => session !== newest).map(session => session.timeline)
-    newest.timeline = Math.max(newest.timeline, Math.max(...otherTimelines) + 1)
-    return newest
+/**
+ * Given one session per database server, picks the session whose server has the newest log, and closes the others.
+ * @throws DatabaseError if that server doesn't have the latest timeline and can't confirm a write
+ */
+async function pickNewestSession(sessions: readonly PostgresSession[]): Promise<PostgresSession> {
+  let picked: PostgresSession | undefined
+  try {
+    const primaries = await Promise.all(sessions.map(inspectPrimary))
+    const [newest, ...others] = rankPrimaries(primaries) as [Primary, ...Primary[]]
+    const { session } = newest
+    const otherTimeline = Math.max(...others.map(other => other.session.timeline))
+
+    // If a standby was promoted by mistake, the real primary has the earlier timeline. Raising it makes the replica
+    // reject that standby later, even if no other server responds. A replaced primary can look the same, so the server
+    // must first confirm a write, which it can't do without its synchronous standby.
+    if (session.timeline <= otherTimeline && newest.index > 0) {
+      if (newest.isWaitingForStandby) throw standbyUnavailableError
+      await session.query(statements.confirmLastIndex, [], confirmationTimeoutMs)
+      session.timeline = otherTimeline + 1
+    }
+
+    picked = session
+    return picked
   } finally {
     for (const session of sessions) {
-      if (session !== newest) session.end(new Error('another server is newer'))
+      if (session !== picked) session.end(new Error("this server wasn't picked"))
     }
   }
+}
+
+async function inspectPrimary(session: PostgresSession): Promise<Primary> {
+  const isWaitingForStandby = (await session.queryValue(statements.isWaitingForStandby)) === true
+  return { session, isWaitingForStandby, ...(await readLastEntryId(session)) }
+}
+
+/**
+ * Sorts the newest log first. A primary that still waits for a standby after a promotion may have extra entries that
+ * were never confirmed, so within a term, it comes last however long its log is.
+ */
+function rankPrimaries(primaries: readonly Primary[]): Primary[] {
+  const latestTimeline = Math.max(...primaries.map(({ session }) => session.timeline))
+  const isReplaced = ({ session, isWaitingForStandby }: Primary): boolean =>
+    isWaitingForStandby && session.timeline < latestTimeline
+
+  return primaries.toSorted(
+    (a, b) =>
+      b.term - a.term ||
+      Number(isReplaced(a)) - Number(isReplaced(b)) ||
+      b.index - a.index ||
+      b.session.timeline - a.session.timeline,
+  )
 }
 
 export async function readLastEntryId(session: PostgresSession): Promise<{ term: number; index: number }> {

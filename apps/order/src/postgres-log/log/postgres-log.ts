@@ -11,7 +11,7 @@ import { PlannedRestart } from '@bazaar/service'
 import type { LeaderDuty } from '../../log/leader-duty.ts'
 import type { Leadership, LogStatus, ReplicatedLog } from '../../log/replicated-log.ts'
 import type { CreatedAtIndexBuilder } from '../database/created-at-index.ts'
-import { describeDatabaseError } from '../database/errors.ts'
+import { describeDatabaseError, outdatedPrimaryError } from '../database/errors.ts'
 import { readDatabaseLocation } from '../database/record-schema.ts'
 import type { PostgresSession } from '../database/session.ts'
 import { PostgresSessionManager } from '../database/session-manager.ts'
@@ -182,9 +182,7 @@ export class PostgresLog implements ReplicatedLog {
     this.#timeline = Math.max(this.#timeline, session.timeline)
 
     if (await databaseHasEntry(session, cache, cache.lastIndex)) return
-    if (isOutdatedServer) {
-      return session.end(new Error(`a standby has replaced this server, which is missing entry ${cache.lastIndex}`))
-    }
+    if (isOutdatedServer) return session.end(outdatedPrimaryError)
 
     warn(await lostEntries.quarantine(session, cache))
     this.#member.sessions.stop()
