@@ -133,6 +133,18 @@ t.test("once a primary is found, another server's slow lookup isn't waited for",
   t.equal(connections, 0)
 })
 
+t.test("a name lookup that hangs doesn't keep a standby from being asked again", { skip }, async t => {
+  const primary = await ReplicatedPostgresServer.create()
+  t.teardown(() => primary.destroy())
+  const standby = await primary.standby()
+  t.teardown(() => standby.destroy())
+
+  // This answer would come within the timeout for the whole connection, and lead to the primary.
+  delayLookups(t, 9000)
+  const url = primary.url.replace('@127.0.0.1', `@127.0.0.1:${standby.port},late.test`)
+  await t.rejects(PostgresSession.open(url, 'test'), { message: /read-only standby.*late\.test:\d+: timeout expired/ })
+})
+
 t.test('a silent server is given up on early, whether it has a name or an address', async t => {
   // Hanging up comes before the timeout for the whole connection, and gives another message.
   const silent = createServer(socket => socket.resume().setTimeout(8000, () => socket.destroy()))

@@ -39,10 +39,10 @@ export function createClient(url: string, config: pg.ClientConfig): pg.Client {
 
 /**
  * Connects, and gives up on a silent server. A slow name lookup says nothing about the server, so it may take the
- * client's whole connection timeout. Once `primaryFound` resolves, it gets only as long as any other step, so that a
+ * client's whole connection timeout. Once `hurry` resolves, it gets only as long as any other step, so that a
  * failed server's name doesn't delay every connection to the others.
  */
-export async function connectClient(client: pg.Client, primaryFound: Promise<void>): Promise<void> {
+export async function connectClient(client: pg.Client, hurry: Promise<void>): Promise<void> {
   const socket = getSocket(client)
   const startTimer = (): void => {
     if (socket.timeout === undefined) socket.setTimeout(connectStepTimeoutMs)
@@ -52,7 +52,7 @@ export async function connectClient(client: pg.Client, primaryFound: Promise<voi
   const needsLookup = isIP(client.host) === 0 && !client.host.startsWith('/')
   if (needsLookup) {
     socket.once('lookup', () => socket.setTimeout(connectStepTimeoutMs))
-    void primaryFound.then(startTimer)
+    void hurry.then(startTimer)
   } else {
     startTimer()
   }
@@ -76,7 +76,7 @@ function getSocket(client: pg.Client): Socket {
   return (client as unknown as { connection: { stream: Socket } }).connection.stream
 }
 
-/** The options that the client will connect with. Passing `ssl` to its constructor has no effect beside `sslmode`. */
+/** The options that the client will connect with. Its constructor ignores `ssl` if the URL has `sslmode`. */
 function getTlsOptions(client: pg.Client): tls.ConnectionOptions {
   return (client as unknown as { connection: { ssl: tls.ConnectionOptions } }).connection.ssl
 }

@@ -20,6 +20,12 @@ const defaultQueryTimeoutMs = 10_000
  */
 const confirmationTimeoutMs = 1500
 
+/**
+ * Once a standby has responded, the other servers' name lookups get this much extra time. One of them may be the
+ * primary, but the standby may also be promoted meanwhile, which only the next attempt would notice.
+ */
+const lookupGraceMs = 2000
+
 /** How long a statement may wait for a row that another session has locked. */
 const lockTimeoutMs = 1000
 
@@ -99,12 +105,17 @@ export class PostgresSession {
    */
   static async open(url: string, applicationName: string): Promise<PostgresSession> {
     const servers = splitPostgresUrl(url)
-    const primaryFound = Promise.withResolvers<void>()
+    const hurry = Promise.withResolvers<void>()
     const results = await Promise.allSettled(
       servers.map(async server => {
-        const session = await PostgresSession.#connect(server, applicationName, primaryFound.promise)
-        primaryFound.resolve()
-        return session
+        try {
+          const session = await PostgresSession.#connect(server, applicationName, hurry.promise)
+          hurry.resolve()
+          return session
+        } catch (error) {
+          if (error === standbyServerError) setTimeout(hurry.resolve, lookupGraceMs).unref()
+          throw error
+        }
       }),
     )
 
@@ -116,7 +127,7 @@ export class PostgresSession {
     throw combineConnectionErrors(servers, errors)
   }
 
-  static async #connect(url: string, applicationName: string, primaryFound: Promise<void>): Promise<PostgresSession> {
+  static async #connect(url: string, applicationName: string, hurry: Promise<void>): Promise<PostgresSession> {
     const client = createClient(url, {
       connectionTimeoutMillis: defaultQueryTimeoutMs,
       query_timeout: defaultQueryTimeoutMs,
@@ -127,7 +138,7 @@ export class PostgresSession {
     // Without a listener, an error event would crash the process. The failing query already reports the error.
     client.on('error', () => {})
     try {
-      await connectClient(client, primaryFound)
+      await connectClient(client, hurry)
 
       const { rows } = await client.query({ text: serverStatusSql, rowMode: 'array' })
       const [isStandby, readOnlySetting, sessionMark] = rows[0] ?? []
