@@ -53,6 +53,20 @@ t.test('a rejection after a certificate error is final', { skip: opensslSkipReas
   t.strictSame([error.name, error.reason, error.isOutcomeUnknown], ['BazaarError', 'OUT_OF_STOCK', false])
 })
 
+t.test('a certificate that stays untrusted ends the call early, with its reason', async t => {
+  let attempts = 0
+  const failing = async () => {
+    if (++attempts > 5) return Response.json(soldOut.toBody(), { status: soldOut.code })
+    throw new TypeError('fetch failed', { cause: createFailure('CERT_HAS_EXPIRED') })
+  }
+  const shop = new BazaarClient('https://127.0.0.1', { fetch: failing, timeoutMs: 60_000 })
+  t.teardown(() => shop.close())
+
+  const error = await shop.placeOrder(order).catch(error => error)
+  t.strictSame([attempts, error.isOutcomeUnknown], [3, false])
+  t.match(error.message, 'CERT_HAS_EXPIRED')
+})
+
 t.test('the outcome is known only if the failure came before sending', async t => {
   const timedOut = createFailure('ETIMEDOUT', 'connect')
   const beforeSending = [

@@ -19,6 +19,11 @@ export function wasNeverSent(error: unknown): boolean {
   return error instanceof ConnectionError && getFailures(error.cause).every(isFailureToConnect)
 }
 
+/** True if the client didn't trust the server's certificate. */
+export function isCertificateError(error: unknown): boolean {
+  return error instanceof ConnectionError && hasCertificateCode(error.cause)
+}
+
 /** The error's message, or the message for each address that was tried. */
 export function describeFailure(error: unknown): string {
   return getFailures(error)
@@ -35,5 +40,10 @@ function getFailures(error: unknown): readonly unknown[] {
 function isFailureToConnect(failure: unknown): boolean {
   const { code = '', syscall } = (failure ?? {}) as NodeJS.ErrnoException
   if (syscall === 'connect' || syscall === 'getaddrinfo') return true
-  return connectCodes.includes(code) || certificateCodePatterns.some(pattern => pattern.test(code))
+  return connectCodes.includes(code) || hasCertificateCode(failure)
+}
+
+function hasCertificateCode(failure: unknown): boolean {
+  const { code = '' } = (failure ?? {}) as NodeJS.ErrnoException
+  return certificateCodePatterns.some(pattern => pattern.test(code))
 }
