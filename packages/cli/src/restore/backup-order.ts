@@ -17,15 +17,20 @@ export function findNewestCandidates(backups: readonly StoredBackup[], shopId: s
   return latest === undefined || latest === dated[0] ? highest : [...highest, latest]
 }
 
-/** Returns the backup to try if `unusable` can't be restored: the latest one with a lower number or an earlier date. */
+/**
+ * Returns the backup to try if `unusable` can't be restored. That's the latest one with both a lower number and an
+ * earlier date. If there is none, either of the two is enough.
+ */
 export function findPreviousBackup(
   backups: readonly StoredBackup[],
   unusable: StoredBackup,
   nowMs: number,
 ): StoredBackup | null {
-  const isDated = unusable.madeAt <= nowMs
-  const earlier = backups.filter(
-    ({ sequence, madeAt }) => sequence < unusable.sequence || (isDated && madeAt < unusable.madeAt),
-  )
+  const hasLowerNumber = ({ sequence }: StoredBackup): boolean => sequence < unusable.sequence
+  const hasEarlierDate = ({ madeAt }: StoredBackup): boolean => unusable.madeAt <= nowMs && madeAt < unusable.madeAt
+
+  const own = backups.filter(({ shopId }) => shopId === unusable.shopId)
+  const certain = own.filter(backup => hasLowerNumber(backup) && hasEarlierDate(backup))
+  const earlier = certain.length > 0 ? certain : own.filter(backup => hasLowerNumber(backup) || hasEarlierDate(backup))
   return findNewestCandidates(earlier, unusable.shopId, nowMs).at(-1) ?? null
 }
