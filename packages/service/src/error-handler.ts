@@ -117,7 +117,7 @@ export function handleClientError(
   socket: Socket,
   pendingRequests: PendingRequestTracker,
 ): void {
-  // Browsers open connections before they need them, and would take an error on one for their next request's response.
+  // Browsers open connections early. If we sent an error on an unused one, the browser would show it as the next page.
   const isUnused = socket.bytesRead === 0
   if (isUnused || error.code === 'ECONNRESET') {
     socket.destroy()

@@ -22,6 +22,8 @@ const warnLevel = 40
  * lines wait in a queue, so that a stalled reader doesn't block requests. A full queue drops its oldest lines, because
  * the newest ones explain a crash, and a warning marks the gap.
  *
+ * That takes a non-blocking pipe or socket, as the supervisor and systemd give a service. A stalled terminal blocks it.
+ *
  * Lines that fail for another reason are dropped. Pino's own destination retries them forever at exit, so a process
  * whose supervisor has died would never end.
  */

@@ -24,7 +24,7 @@ export function validateMailAccountChange(saved: MailAccount | null, changed: Ma
   validateAddress('mail.from', saved?.from ?? null, changed.from)
 }
 
-/** Nodemailer refuses some addresses that fit the schema, such as `mailto:a@x` and `a@x..y`, so it decides. */
+/** Nodemailer refuses some addresses that fit the schema, such as `mailto:a@x` and `a@x..y`, so we ask it. */
 function validateAddress(name: string, saved: string | null, address: string | null): void {
   if (address === null || address === saved) return
 
