@@ -88,26 +88,41 @@ t.test('with two primaries', { skip: postgresSkipReason }, async t => {
     t.strictSame(readKeys(standby), ['shared', 'while both run', 'afterward'])
   })
 
-  await t.test("a primary with a later term isn't remembered while it can't confirm a write", async t => {
-    const shop = await Shop.start(t)
-    const { primary, standby } = shop
-    standby.kill()
-    shop.setSynchronousStandbys('')
-    await shop.restartReplica()
-    await shop.propose('only on the primary')
+  const readHeartbeats = server => Number(server.sql('SELECT beat FROM bazaar_leader'))
+  const confirmedWrites = {
+    'a new term': shop => shop.restartReplica(),
+    'two entries': shop => shop.propose('also only on the primary'),
+    'two heartbeats': ({ primary }) => {
+      const before = readHeartbeats(primary)
+      return waitFor('two heartbeats', () => readHeartbeats(primary) >= before + 2)
+    },
+  }
 
-    await shop.member.crash()
-    shop.setSynchronousStandbys('standby')
-    shop.promoteStandby()
-    await shop.restartReplica()
-    await shop.waitForTrouble(/^the database is waiting for a standby/)
-    t.strictSame(readKeys(standby), ['shared'], 'the shop waits for the primary while it runs')
+  for (const [name, confirm] of Object.entries(confirmedWrites)) {
+    await t.test(`a stalled primary keeps the shop if it has confirmed ${name} since the standby left`, async t => {
+      const shop = await Shop.start(t)
+      const { primary, standby } = shop
+      shop.setSynchronousStandbys('')
+      standby.kill()
+      await confirm(shop)
+      await shop.propose('only on the primary')
 
-    primary.kill()
-    await shop.restartAfterLoss()
-    await shop.propose('afterward')
-    t.strictSame(readKeys(standby), ['shared', 'afterward'])
-  })
+      await shop.member.crash()
+      shop.setSynchronousStandbys('another')
+      shop.promoteStandby()
+      await shop.restartReplica()
+      await shop.waitForTrouble(/^the database is waiting for a standby/)
+
+      primary.sql("ALTER SYSTEM SET synchronous_standby_names = ''")
+      primary.kill()
+      await shop.waitForTrouble(/^the database is an outdated primary/)
+
+      primary.start()
+      await shop.propose('afterward')
+      t.strictSame(readKeys(primary).slice(-2), ['only on the primary', 'afterward'])
+      t.strictSame(readKeys(standby), ['shared'])
+    })
+  }
 
   await t.test('a standby that was promoted by mistake is rejected, even if it had the same term', async t => {
     const shop = await Shop.start(t)

@@ -10,13 +10,14 @@ import {
   standbyServerError,
   standbyUnavailableError,
 } from './errors.ts'
+import { hasConfirmedMore, type PrimaryState, rankPrimaries } from './primary-ranking.ts'
 
 /** The default timeout for a query. */
 const defaultQueryTimeoutMs = 10_000
 
 /**
- * How long one of several primaries may take to confirm a write. A write that times out has waited long enough for the
- * next attempt to see it with `isWaitingForStandby`.
+ * How long one of several primaries may take to confirm a write. `isWaitingForStandby` reports a write after one
+ * second. This is longer, so that the next attempt sees a write that timed out.
  */
 const confirmationTimeoutMs = 1500
 
@@ -72,7 +73,7 @@ export class PostgresSession {
   readonly #client: pg.Client
   /**
    * The server's PostgreSQL timeline, which goes up with each failover to a standby. If the server was picked among
-   * several primaries, the number is raised above theirs.
+   * several primaries, the number is higher than theirs.
    */
   timeline: number
   /** The reject functions of all queued and running queries. */
@@ -268,36 +269,30 @@ function combineConnectionErrors(servers: readonly string[], errors: readonly Da
   return Object.assign(new Error(descriptions.join('; ')), { code: commonCode })
 }
 
-/** One of several servers that accept writes, with the term and index of its last log entry. */
-interface Primary {
+interface Primary extends PrimaryState {
   readonly session: PostgresSession
-  readonly term: number
-  readonly index: number
-  readonly isWaitingForStandby: boolean
 }
 
 /**
  * Given one session per database server, picks the session whose server has the newest log, and closes the others.
- * @throws DatabaseError if that server doesn't have the latest timeline and can't confirm a write
+ * @throws DatabaseError if that server may have been replaced, and can't confirm a write
  */
 async function pickNewestSession(sessions: readonly PostgresSession[]): Promise<PostgresSession> {
   let picked: PostgresSession | undefined
   try {
     const primaries = await Promise.all(sessions.map(inspectPrimary))
     const [newest, ...others] = rankPrimaries(primaries) as [Primary, ...Primary[]]
-    const { session } = newest
-    const otherTimeline = Math.max(...others.map(other => other.session.timeline))
+    const rivals = others.filter(other => other.timeline >= newest.timeline)
 
-    // If a standby was promoted by mistake, the real primary has the earlier timeline. Raising it makes the replica
-    // reject that standby later, even if no other server responds. A replaced primary can look the same, so the server
-    // must first confirm a write, which it can't do without its synchronous standby.
-    if (session.timeline <= otherTimeline && newest.index > 0) {
-      if (newest.isWaitingForStandby) throw standbyUnavailableError
-      await session.query(statements.confirmLastIndex, [], confirmationTimeoutMs)
-      session.timeline = otherTimeline + 1
+    // If a standby was promoted by mistake, it has a later timeline than the real primary. The session gets an even
+    // later one, so that the replica rejects that standby even while the real primary is down.
+    if (rivals.length > 0 && newest.index > 0) {
+      const isProven = rivals.every(rival => hasConfirmedMore(newest, rival))
+      if (!isProven) await confirmWrite(newest)
+      newest.session.timeline = Math.max(...rivals.map(rival => rival.timeline)) + 1
     }
 
-    picked = session
+    picked = newest.session
     return picked
   } finally {
     for (const session of sessions) {
@@ -306,27 +301,22 @@ async function pickNewestSession(sessions: readonly PostgresSession[]): Promise<
   }
 }
 
-async function inspectPrimary(session: PostgresSession): Promise<Primary> {
-  const isWaitingForStandby = (await session.queryValue(statements.isWaitingForStandby)) === true
-  return { session, isWaitingForStandby, ...(await readLastEntryId(session)) }
+/** Throws for a primary that was replaced, because its synchronous standby no longer confirms its writes. */
+async function confirmWrite({ session, isWaitingForStandby }: Primary): Promise<void> {
+  if (isWaitingForStandby) throw standbyUnavailableError
+  await session.query(statements.confirmLastIndex, [], confirmationTimeoutMs)
 }
 
-/**
- * Sorts the newest log first. A primary that still waits for a standby after a promotion may have extra entries that
- * were never confirmed, so within a term, it comes last however long its log is.
- */
-function rankPrimaries(primaries: readonly Primary[]): Primary[] {
-  const latestTimeline = Math.max(...primaries.map(({ session }) => session.timeline))
-  const isReplaced = ({ session, isWaitingForStandby }: Primary): boolean =>
-    isWaitingForStandby && session.timeline < latestTimeline
+async function inspectPrimary(session: PostgresSession): Promise<Primary> {
+  const isWaitingForStandby = (await session.queryValue(statements.isWaitingForStandby)) === true
+  const { term, index } = await readLastEntryId(session)
 
-  return primaries.toSorted(
-    (a, b) =>
-      b.term - a.term ||
-      Number(isReplaced(a)) - Number(isReplaced(b)) ||
-      b.index - a.index ||
-      b.session.timeline - a.session.timeline,
-  )
+  // A database without entries may have no tables yet.
+  const { rows } = index === 0 ? { rows: [] } : await session.query(statements.selectConfirmedWrites)
+  const [confirmedIndex = 0, claimedTerm = 0, heartbeatCount = 0] = (rows[0] ?? []).map(Number)
+
+  const { timeline } = session
+  return { session, timeline, isWaitingForStandby, term, index, confirmedIndex, claimedTerm, heartbeatCount }
 }
 
 export async function readLastEntryId(session: PostgresSession): Promise<{ term: number; index: number }> {

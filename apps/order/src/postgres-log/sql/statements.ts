@@ -206,6 +206,15 @@ WHERE relation = to_regclass($1::text) AND granted AND pid <> pg_backend_pid()`,
     nonFatalCodes: /^42P01$/,
   },
 
+  /** Reads the index at which the log ended before its last transaction, and the leader's term and heartbeat count. */
+  selectConfirmedWrites: {
+    name: 'confirmed',
+    text: `SELECT (
+  SELECT index FROM bazaar_log WHERE NOT xmin = (SELECT xmin FROM bazaar_log ORDER BY index DESC LIMIT 1)
+  ORDER BY index DESC LIMIT 1
+), term, beat FROM bazaar_leader WHERE id = 1`,
+  },
+
   /** Checks whether a replica's write has been waiting for a standby's confirmation for more than a second. */
   isWaitingForStandby: {
     name: 'standby',
