@@ -6,8 +6,14 @@ import { createServer as createHttpServer } from 'node:http'
 import { createRequire } from 'node:module'
 import { type AddressInfo, createServer, type Server } from 'node:net'
 import t, { type Test } from 'tap'
-import { createSmtpTransport, verifyMailAccount } from '../../apps/frontend/src/store/email/delivery/smtp.ts'
-import { findMailErrorCause, quoteSmtpError } from '../../apps/frontend/src/store/email/delivery/smtp-errors.ts'
+import {
+  createSmtpTransport,
+  verifyMailAccount,
+} from '../../apps/frontend/src/features/online-store/email/delivery/smtp.ts'
+import {
+  findMailErrorCause,
+  quoteSmtpError,
+} from '../../apps/frontend/src/features/online-store/email/delivery/smtp-errors.ts'
 import { parseS3Settings } from '../../packages/backup/src/destinations/destination-settings.ts'
 import { openDestination } from '../../packages/backup/src/destinations/open-destination.ts'
 import { describeBackupProblem } from '../../packages/backup/src/worker/problems.ts'

@@ -59,7 +59,7 @@ const allowedImports: Record<string, readonly string[]> = {
 }
 
 const frontendRoot = 'apps/frontend/src/'
-const frontendFeatures = ['alerts', 'backups', 'classroom', 'store', 'webhooks']
+const frontendFeatures = ['alerts', 'backups', 'classroom', 'features/online-store', 'webhooks']
 
 interface SourceFile {
   /** For example, `apps/order/src/main.ts`. */
@@ -117,7 +117,8 @@ t.test('there are no import cycles between folders, at any depth', async t => {
 t.test('imports use string literals, so that none escapes these rules', async t => {
   assertNoViolations(t, ({ path, code }) => {
     // The CLI loads the lab's commands by path, and the frontend loads the storefront's server bundles.
-    if (path === 'packages/cli/src/main.ts' || path === 'apps/frontend/src/store/storefront/bundles.ts') return []
+    if (path === 'packages/cli/src/main.ts' || path === 'apps/frontend/src/features/online-store/storefront/bundles.ts')
+      return []
     return code.match(/\bimport\((?!\s*').*|\b(?:createRequire|require)\(.*/g) ?? []
   })
 })

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { chooseLanguage, type Language, languageCodes, languages } from '@bazaar/contract'
 import { translateOptionName, translateTitle } from '@bazaar/contract/store/standard-titles'
 import t from 'tap'
-import { wordings } from '../../apps/frontend/src/store/email/templates/languages/index.ts'
+import { wordings } from '../../apps/frontend/src/features/online-store/email/templates/languages/index.ts'
 import { slipWordings } from '../../packages/web/src/admin/shipping/slip-wording.ts'
 import { createGermanLookup } from '../support/translations.ts'
 

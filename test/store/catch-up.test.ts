@@ -1,6 +1,6 @@
 import type { CheckoutResponse } from '@bazaar/contract'
 import t from 'tap'
-import { CatchUp } from '../../apps/frontend/src/store/payments/catch-up.ts'
+import { CatchUp } from '../../apps/frontend/src/features/online-store/payments/catch-up.ts'
 import { FakeClock } from '../../packages/contract/test/fake-clock.ts'
 import { assertShape } from '../support/assert-shape.ts'
 import { refusal } from '../support/mocks/stripe-api/errors.ts'

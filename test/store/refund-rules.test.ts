@@ -1,7 +1,7 @@
 /** Single cases of refunds, in the same shop as the random sequences. */
 import { BazaarError, getOrderETag } from '@bazaar/contract'
 import t from 'tap'
-import { getOrderAlerts } from '../../apps/frontend/src/store/payments/order-alerts.ts'
+import { getOrderAlerts } from '../../apps/frontend/src/features/online-store/payments/order-alerts.ts'
 import * as plan from '../../packages/web/src/admin/orders/refund-plan.ts'
 import { sum, toCents } from '../support/store/refund-sequences/cents.ts'
 import { createShop, dayMs, type Shop } from '../support/store/refund-sequences/shop.ts'

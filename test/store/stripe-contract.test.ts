@@ -18,8 +18,8 @@
 
 import { randomUUID } from 'node:crypto'
 import t from 'tap'
-import { toDispute, toRefund } from '../../apps/frontend/src/store/stripe/convert.ts'
-import { checkApiKey } from '../../apps/frontend/src/store/stripe/key-check.ts'
+import { toDispute, toRefund } from '../../apps/frontend/src/features/online-store/stripe/convert.ts'
+import { checkApiKey } from '../../apps/frontend/src/features/online-store/stripe/key-check.ts'
 import type {
   CheckoutSession,
   Dispute,
@@ -27,7 +27,7 @@ import type {
   Refund,
   RefundAttempt,
   SessionRequest,
-} from '../../apps/frontend/src/store/stripe/types.ts'
+} from '../../apps/frontend/src/features/online-store/stripe/types.ts'
 import { assertShape } from '../support/assert-shape.ts'
 import type { Params } from '../support/mocks/stripe-api/types.ts'
 import { connectToStripe } from '../support/store/stripe-account.ts'

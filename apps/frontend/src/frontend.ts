@@ -8,8 +8,8 @@ import { type Core, createCore } from './core/core.ts'
 import type { Feature } from './core/feature.ts'
 import { runFrontend } from './core/lifecycle.ts'
 import type { CoreSettings } from './core/settings.ts'
-import { noStore } from './core/store-hooks.ts'
-import { createStoreFeature, type StoreOptions } from './store/index.ts'
+import { createStoreFeature, type StoreOptions } from './features/online-store/index.ts'
+import { noStore } from './store/hooks.ts'
 import { createWebhooksFeature } from './webhooks/index.ts'
 
 export interface FrontendDeps extends CoreSettings {

@@ -1,7 +1,7 @@
 import { storeKeyPrefix } from '@bazaar/contract'
 import t from 'tap'
-import { ActiveOrders, type ActiveOrdersDeps } from '../src/store/checkout/active-orders.ts'
-import { StoreOrders, type StoreOrdersDeps } from '../src/store/payments/store-orders.ts'
+import { ActiveOrders, type ActiveOrdersDeps } from '../src/features/online-store/checkout/active-orders.ts'
+import { StoreOrders, type StoreOrdersDeps } from '../src/features/online-store/payments/store-orders.ts'
 
 t.test('the unfinished orders are read again unless there are none and the log is unchanged', async t => {
   const state = { orders: [] as object[], queryCount: 0, isDown: false }

@@ -1,12 +1,12 @@
 import { getBuyerPagePath, recordPaths, systemClock } from '@bazaar/contract'
 import t from 'tap'
+import { CustomerMessages } from '../src/features/online-store/email/customer-messages.ts'
+import { createQueuedEmail, repeatEmail } from '../src/features/online-store/email/outbox/email-rules.ts'
+import { Outbox } from '../src/features/online-store/email/outbox/outbox.ts'
+import { OutboxRecords } from '../src/features/online-store/email/outbox/outbox-records.ts'
+import { createSampleOrder } from '../src/features/online-store/email/templates/sample-order.ts'
+import { defaultSettings } from '../src/features/online-store/storage/stored-settings.ts'
 import { BuyerDirectory } from '../src/orders/buyers/buyer-directory.ts'
-import { CustomerMessages } from '../src/store/email/customer-messages.ts'
-import { createQueuedEmail, repeatEmail } from '../src/store/email/outbox/email-rules.ts'
-import { Outbox } from '../src/store/email/outbox/outbox.ts'
-import { OutboxRecords } from '../src/store/email/outbox/outbox-records.ts'
-import { createSampleOrder } from '../src/store/email/templates/sample-order.ts'
-import { defaultSettings } from '../src/store/storage/stored-settings.ts'
 import { FakeRecords } from './fixtures/fake-records.ts'
 
 const order = createSampleOrder('confirmation', defaultSettings, 'EUR', 0)

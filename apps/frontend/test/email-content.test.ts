@@ -1,18 +1,18 @@
 import { type Alert, emailKinds } from '@bazaar/contract'
 import t from 'tap'
 import { assertShape } from '../../../test/support/assert-shape.ts'
-import { toMailOptions } from '../src/store/email/delivery/envelope.ts'
+import { toMailOptions } from '../src/features/online-store/email/delivery/envelope.ts'
 import {
   digestIntervalMs,
   findDueAlerts,
   markAlertsSent,
   observeAlerts,
-} from '../src/store/email/outbox/alert-notices.ts'
-import { type BuyerEmailInput, createBuyerEmail } from '../src/store/email/templates/buyer-emails.ts'
-import { EmailComposer, type EmailComposerDeps } from '../src/store/email/templates/composer.ts'
-import { type EmailBrand, renderEmail } from '../src/store/email/templates/layout.ts'
-import { createSampleBuyer, createSampleOrder } from '../src/store/email/templates/sample-order.ts'
-import { defaultSettings, newStoreSettings } from '../src/store/storage/stored-settings.ts'
+} from '../src/features/online-store/email/outbox/alert-notices.ts'
+import { type BuyerEmailInput, createBuyerEmail } from '../src/features/online-store/email/templates/buyer-emails.ts'
+import { EmailComposer, type EmailComposerDeps } from '../src/features/online-store/email/templates/composer.ts'
+import { type EmailBrand, renderEmail } from '../src/features/online-store/email/templates/layout.ts'
+import { createSampleBuyer, createSampleOrder } from '../src/features/online-store/email/templates/sample-order.ts'
+import { defaultSettings, newStoreSettings } from '../src/features/online-store/storage/stored-settings.ts'
 
 const now = Date.parse('2027-03-15T23:30Z')
 const order = createSampleOrder('confirmation', defaultSettings, 'EUR', now)

@@ -1,12 +1,17 @@
 import { type OrderLogEvent, type OrderPayment, PositionMap, recordPaths, toLoggedOrder } from '@bazaar/contract'
 import t from 'tap'
 import { assertShape } from '../../../test/support/assert-shape.ts'
-import { listFailureAlerts } from '../src/store/email/delivery/email-alerts.ts'
-import { addEmails, createQueuedEmail, isOutdated, repeatEmail } from '../src/store/email/outbox/email-rules.ts'
-import { EventFollower, type EventFollowerDeps } from '../src/store/email/outbox/event-follower.ts'
-import { Outbox, type OutboxEmail } from '../src/store/email/outbox/outbox.ts'
-import { OutboxRecords } from '../src/store/email/outbox/outbox-records.ts'
-import type { StoreOrder } from '../src/store/payments/settlement-types.ts'
+import { listFailureAlerts } from '../src/features/online-store/email/delivery/email-alerts.ts'
+import {
+  addEmails,
+  createQueuedEmail,
+  isOutdated,
+  repeatEmail,
+} from '../src/features/online-store/email/outbox/email-rules.ts'
+import { EventFollower, type EventFollowerDeps } from '../src/features/online-store/email/outbox/event-follower.ts'
+import { Outbox, type OutboxEmail } from '../src/features/online-store/email/outbox/outbox.ts'
+import { OutboxRecords } from '../src/features/online-store/email/outbox/outbox-records.ts'
+import type { StoreOrder } from '../src/features/online-store/payments/settlement-types.ts'
 import { FakeRecords } from './fixtures/fake-records.ts'
 
 type Step = Partial<Omit<OrderLogEvent, 'payment'>> & { payment?: Partial<OrderPayment> }

@@ -1,7 +1,7 @@
 import { setImmediate } from 'node:timers/promises'
 import { dayMs, hourMs, recordPaths } from '@bazaar/contract'
 import t from 'tap'
-import { StripeEventFeed } from '../src/store/payments/event-feed.ts'
+import { StripeEventFeed } from '../src/features/online-store/payments/event-feed.ts'
 import { FakeRecords } from './fixtures/fake-records.ts'
 
 /** Each poll is made by a new frontend, which has only the saved cursor, and returns the payments that it settles. */

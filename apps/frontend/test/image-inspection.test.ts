@@ -1,6 +1,6 @@
 import t from 'tap'
 import { createPng, turnJpeg } from '../../../test/support/images.ts'
-import { inspectImage } from '../src/store/images/inspect.ts'
+import { inspectImage } from '../src/features/online-store/images/inspect.ts'
 
 const fromHex = (text: string) => Buffer.from(text.replaceAll(' ', ''), 'hex')
 

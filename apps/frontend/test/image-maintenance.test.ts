@@ -2,9 +2,13 @@ import { recordPaths, systemClock } from '@bazaar/contract'
 import t, { type Test } from 'tap'
 import { createPng } from '../../../test/support/images.ts'
 import { createTempDirectory } from '../../../test/support/temp-directory.ts'
-import { ImageMaintenance, type ImageUse, unusedImageGraceMs } from '../src/store/images/image-maintenance.ts'
-import { getImagePath, getSkuImageId } from '../src/store/images/image-records.ts'
-import { ProductImages } from '../src/store/images/product-images.ts'
+import {
+  ImageMaintenance,
+  type ImageUse,
+  unusedImageGraceMs,
+} from '../src/features/online-store/images/image-maintenance.ts'
+import { getImagePath, getSkuImageId } from '../src/features/online-store/images/image-records.ts'
+import { ProductImages } from '../src/features/online-store/images/product-images.ts'
 import { FakeRecordLog, startStoreServer } from './fixtures/store-servers.ts'
 
 const png = createPng(800, 400)

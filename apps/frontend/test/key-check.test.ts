@@ -3,8 +3,8 @@ import t from 'tap'
 import { assertShape } from '../../../test/support/assert-shape.ts'
 import { refusal } from '../../../test/support/mocks/stripe-api/errors.ts'
 import { StripeMock } from '../../../test/support/mocks/stripe-api/stripe-mock.ts'
-import { StripeGateway } from '../src/store/stripe/gateway.ts'
-import { checkApiKey } from '../src/store/stripe/key-check.ts'
+import { StripeGateway } from '../src/features/online-store/stripe/gateway.ts'
+import { checkApiKey } from '../src/features/online-store/stripe/key-check.ts'
 
 function setUp() {
   const mock = new StripeMock()

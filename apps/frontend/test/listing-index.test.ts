@@ -1,9 +1,9 @@
 import { deepStrictEqual } from 'node:assert/strict'
 import t from 'tap'
-import type { MirroredProduct } from '../src/store/listings/catalog-mirror.ts'
-import { createImplicitIdCache } from '../src/store/listings/listing-ids.ts'
-import { ListingIndex } from '../src/store/listings/listing-index.ts'
-import { createUnsavedListing, type StoredListing } from '../src/store/listings/stored-listing.ts'
+import type { MirroredProduct } from '../src/features/online-store/listings/catalog-mirror.ts'
+import { createImplicitIdCache } from '../src/features/online-store/listings/listing-ids.ts'
+import { ListingIndex } from '../src/features/online-store/listings/listing-index.ts'
+import { createUnsavedListing, type StoredListing } from '../src/features/online-store/listings/stored-listing.ts'
 
 const getImplicitId = createImplicitIdCache()
 const skus = ['a', 'b', 'c', 'd']

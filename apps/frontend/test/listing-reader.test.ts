@@ -1,7 +1,7 @@
 import type { ListingChange, ListingPage } from '@bazaar/contract'
 import t, { type Test } from 'tap'
 import { createImage } from '../../../test/support/store/store-setup.ts'
-import { ListingReader } from '../src/store/listings/listing-reader.ts'
+import { ListingReader } from '../src/features/online-store/listings/listing-reader.ts'
 import { FakeProductCatalog } from './fixtures/fake-product-catalog.ts'
 import { FakeRecordLog, startStoreServer } from './fixtures/store-servers.ts'
 

@@ -2,10 +2,10 @@ import { LeaderTracker, type ReplicaClients } from '@bazaar/client'
 import { BazaarError, type Command, type OrderQuery, systemClock } from '@bazaar/contract'
 import t from 'tap'
 import { assertShape } from '../../../test/support/assert-shape.ts'
+import { StoreOrders } from '../src/features/online-store/payments/store-orders.ts'
 import { CommandSender } from '../src/orders/command-sender.ts'
 import { submitToAnyLeader } from '../src/orders/older-leader.ts'
 import { OrderQueries } from '../src/orders/queries.ts'
-import { StoreOrders } from '../src/store/payments/store-orders.ts'
 
 const storedOrder = { number: 1, state: 'cancelled', paid: 0, key: 'store cart', data: { page: 'cs_live_1' } }
 

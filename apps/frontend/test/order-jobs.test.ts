@@ -1,11 +1,11 @@
 import { dayMs } from '@bazaar/contract'
 import t from 'tap'
 import { FakeClock } from '../../../packages/contract/test/fake-clock.ts'
-import { CatchUp } from '../src/store/payments/catch-up.ts'
-import { OrderJobs } from '../src/store/payments/order-jobs.ts'
-import { OrderRebuilder } from '../src/store/payments/order-rebuilder.ts'
-import { Reconciler } from '../src/store/payments/reconciler.ts'
-import { TestOrders } from '../src/store/payments/test-orders.ts'
+import { CatchUp } from '../src/features/online-store/payments/catch-up.ts'
+import { OrderJobs } from '../src/features/online-store/payments/order-jobs.ts'
+import { OrderRebuilder } from '../src/features/online-store/payments/order-rebuilder.ts'
+import { Reconciler } from '../src/features/online-store/payments/reconciler.ts'
+import { TestOrders } from '../src/features/online-store/payments/test-orders.ts'
 import { FakeRecords } from './fixtures/fake-records.ts'
 
 /** Creates the jobs of a store with an order for each payment, numbered from 1. Their effects are listed in `steps`. */

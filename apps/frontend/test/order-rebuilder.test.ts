@@ -3,7 +3,7 @@ import t from 'tap'
 import { assertShape } from '../../../test/support/assert-shape.ts'
 import { openShop } from '../../../test/support/payment-simulation/open-shop.ts'
 import { Server } from '../../../test/support/payment-simulation/server.ts'
-import { OrderRebuilder } from '../src/store/payments/order-rebuilder.ts'
+import { OrderRebuilder } from '../src/features/online-store/payments/order-rebuilder.ts'
 import { FakeRecords } from './fixtures/fake-records.ts'
 
 const mugs = { name: 'mug', title: 'Enamel cup', quantity: 2, unitPrice: 1299 }

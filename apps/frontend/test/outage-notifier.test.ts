@@ -1,8 +1,8 @@
 import { type Alert, systemClock } from '@bazaar/contract'
 import t from 'tap'
-import { retryBackoff } from '../src/store/email/delivery/mailer.ts'
-import { maxOutageEmails, OutageNotifier } from '../src/store/email/delivery/outage-notifier.ts'
-import { digestIntervalMs } from '../src/store/email/outbox/alert-notices.ts'
+import { retryBackoff } from '../src/features/online-store/email/delivery/mailer.ts'
+import { maxOutageEmails, OutageNotifier } from '../src/features/online-store/email/delivery/outage-notifier.ts'
+import { digestIntervalMs } from '../src/features/online-store/email/outbox/alert-notices.ts'
 
 const createAlert = (kind: Alert['kind'], cause: string): Alert => ({ kind, cause, since: '', message: '' })
 const noQuorum = createAlert('replica-down', 'no-quorum')

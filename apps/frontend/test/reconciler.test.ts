@@ -2,7 +2,7 @@ import { dayMs, hourMs, recordPaths } from '@bazaar/contract'
 import t from 'tap'
 import { assertShape } from '../../../test/support/assert-shape.ts'
 import { openShop } from '../../../test/support/payment-simulation/open-shop.ts'
-import { Reconciler } from '../src/store/payments/reconciler.ts'
+import { Reconciler } from '../src/features/online-store/payments/reconciler.ts'
 import { FakeRecords } from './fixtures/fake-records.ts'
 
 const vase = { name: 'vase', title: 'Stoneware jar', quantity: 1, unitPrice: 8000 }

@@ -1,8 +1,8 @@
 import { BazaarError, type PaymentUpdate } from '@bazaar/contract'
 import t from 'tap'
 import { FakeClock } from '../../../packages/contract/test/fake-clock.ts'
-import { fromMinorUnits, toMinorUnits } from '../src/store/payments/amounts.ts'
-import { type RefundRequest, Refunds } from '../src/store/payments/refunds.ts'
+import { fromMinorUnits, toMinorUnits } from '../src/features/online-store/payments/amounts.ts'
+import { type RefundRequest, Refunds } from '../src/features/online-store/payments/refunds.ts'
 
 const now = Date.UTC(2027, 0, 1)
 

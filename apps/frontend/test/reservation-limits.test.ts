@@ -1,5 +1,9 @@
 import t from 'tap'
-import { type CartAdmission, type CartTicket, ReservationLimits } from '../src/store/checkout/reservation-limits.ts'
+import {
+  type CartAdmission,
+  type CartTicket,
+  ReservationLimits,
+} from '../src/features/online-store/checkout/reservation-limits.ts'
 
 const minuteMs = 60_000
 const tooMany = { reason: 'TOO_MANY_REQUESTS' }

@@ -1,7 +1,7 @@
 import type { Alert } from '@bazaar/contract'
 import t from 'tap'
-import { describeAlertToSeller } from '../src/store/email/templates/seller-alert-text.ts'
-import { createAlertsEmail } from '../src/store/email/templates/seller-emails.ts'
+import { describeAlertToSeller } from '../src/features/online-store/email/templates/seller-alert-text.ts'
+import { createAlertsEmail } from '../src/features/online-store/email/templates/seller-emails.ts'
 
 const common = { order: 34, amount: 42, since: '2027-01-01T00:00:00Z', message: 'For programs.' }
 const deadline = '2027-01-09T23:30:00Z'

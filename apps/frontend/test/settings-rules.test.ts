@@ -1,8 +1,11 @@
 import type { ShippingMethod } from '@bazaar/contract'
 import { expandCountries } from '@bazaar/contract/api/shipping-rules'
 import t from 'tap'
-import { validateMailAccountChange, validateSettingsChange } from '../src/store/settings/settings-rules.ts'
-import { defaultSettings } from '../src/store/storage/stored-settings.ts'
+import {
+  validateMailAccountChange,
+  validateSettingsChange,
+} from '../src/features/online-store/settings/settings-rules.ts'
+import { defaultSettings } from '../src/features/online-store/storage/stored-settings.ts'
 
 const method = (title: string, ...countries: string[]): ShippingMethod => ({ title, countries, price: 5 })
 

@@ -1,12 +1,16 @@
 import { calculateReturnedValue, type OrderPayment, type PaymentUpdate } from '@bazaar/contract'
 import t from 'tap'
 import { asJson } from '../../../test/support/as-json.ts'
-import { getOrderAlerts } from '../src/store/payments/order-alerts.ts'
-import { createRefundRejectedUpdate } from '../src/store/payments/refund-settlement.ts'
-import { createVoidUpdate, decide, describeCharge } from '../src/store/payments/settlement.ts'
-import type { SettlementAction, SettlementContext, StoreOrder } from '../src/store/payments/settlement-types.ts'
-import { withPayment } from '../src/store/payments/store-orders.ts'
-import type { CheckoutSession, Dispute, PaymentSnapshot, Refund } from '../src/store/stripe/types.ts'
+import { getOrderAlerts } from '../src/features/online-store/payments/order-alerts.ts'
+import { createRefundRejectedUpdate } from '../src/features/online-store/payments/refund-settlement.ts'
+import { createVoidUpdate, decide, describeCharge } from '../src/features/online-store/payments/settlement.ts'
+import type {
+  SettlementAction,
+  SettlementContext,
+  StoreOrder,
+} from '../src/features/online-store/payments/settlement-types.ts'
+import { withPayment } from '../src/features/online-store/payments/store-orders.ts'
+import type { CheckoutSession, Dispute, PaymentSnapshot, Refund } from '../src/features/online-store/stripe/types.ts'
 
 const hourMs = 3_600_000
 const now = Date.UTC(2027, 0, 1)

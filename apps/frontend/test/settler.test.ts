@@ -3,9 +3,9 @@ import { BazaarError, type LoggedOrder, type OrderPayment, systemClock } from '@
 import t from 'tap'
 import { flushPromises } from '../../../packages/contract/test/fake-clock.ts'
 import { createShop, dayMs } from '../../../test/support/store/refund-sequences/shop.ts'
-import type { StoreOrder } from '../src/store/payments/settlement-types.ts'
-import { Settler } from '../src/store/payments/settler.ts'
-import { StripeError } from '../src/store/stripe/types.ts'
+import type { StoreOrder } from '../src/features/online-store/payments/settlement-types.ts'
+import { Settler } from '../src/features/online-store/payments/settler.ts'
+import { StripeError } from '../src/features/online-store/stripe/types.ts'
 
 const minuteMs = 60_000
 

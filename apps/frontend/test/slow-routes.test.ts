@@ -2,11 +2,11 @@ import type { Socket } from 'node:net'
 import Fastify from 'fastify'
 import t, { type Test } from 'tap'
 import { backupRoutes } from '../src/backups/routes.ts'
+import { storeEmailRoutes } from '../src/features/online-store/routes/emails.ts'
+import { paymentRoutes } from '../src/features/online-store/routes/payments.ts'
+import { settingsRoutes } from '../src/features/online-store/routes/store.ts'
 import { salesRoutes } from '../src/orders/routes/sales.ts'
 import { productHistoryRoutes } from '../src/products/routes/product-history.ts'
-import { storeEmailRoutes } from '../src/store/routes/emails.ts'
-import { paymentRoutes } from '../src/store/routes/payments.ts'
-import { settingsRoutes } from '../src/store/routes/store.ts'
 
 /** Returns the connection's idle timeout in seconds: during each slow step, and last when the response is complete. */
 async function listIdleTimeouts(t: Test, method: string, path: string): Promise<number[]> {

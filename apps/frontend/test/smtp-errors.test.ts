@@ -1,14 +1,14 @@
 import type { EmailFailureReason, MailErrorCause } from '@bazaar/contract'
 import t from 'tap'
 import { type SmtpStage, startMockSmtpServer } from '../../../test/support/mocks/smtp-server.ts'
-import { toMailOptions } from '../src/store/email/delivery/envelope.ts'
-import { createSmtpTransport } from '../src/store/email/delivery/smtp.ts'
+import { toMailOptions } from '../src/features/online-store/email/delivery/envelope.ts'
+import { createSmtpTransport } from '../src/features/online-store/email/delivery/smtp.ts'
 import {
   classifySmtpError,
   findMailErrorCause,
   isAccountFailure,
   isPermanentFailure,
-} from '../src/store/email/delivery/smtp-errors.ts'
+} from '../src/features/online-store/email/delivery/smtp-errors.ts'
 
 type Case = readonly [reply: string, reason: EmailFailureReason]
 

@@ -1,9 +1,9 @@
 import type { StoredRecord } from '@bazaar/contract'
 import t from 'tap'
 import { assertShape } from '../../../test/support/assert-shape.ts'
-import { StripeHealth } from '../src/store/payments/stripe-health.ts'
-import type { ValueRecords } from '../src/store/storage/shared-value.ts'
-import { StripeError } from '../src/store/stripe/types.ts'
+import { StripeHealth } from '../src/features/online-store/payments/stripe-health.ts'
+import type { ValueRecords } from '../src/features/online-store/storage/shared-value.ts'
+import { StripeError } from '../src/features/online-store/stripe/types.ts'
 
 /** Two servers that share their records and their clock. */
 function setUp() {

@@ -2,8 +2,8 @@ import t from 'tap'
 import { assertShape } from '../../../test/support/assert-shape.ts'
 import { refusal } from '../../../test/support/mocks/stripe-api/errors.ts'
 import { openShop } from '../../../test/support/payment-simulation/open-shop.ts'
-import { TestOrders } from '../src/store/payments/test-orders.ts'
-import { StripeGateway } from '../src/store/stripe/gateway.ts'
+import { TestOrders } from '../src/features/online-store/payments/test-orders.ts'
+import { StripeGateway } from '../src/features/online-store/stripe/gateway.ts'
 import { FakeRecords } from './fixtures/fake-records.ts'
 
 /** A shop with seven mugs and a test key. `voidWhenLive` hasn't been called, as in an older release. */

@@ -1,6 +1,6 @@
 import t from 'tap'
-import { WaitingRefunds } from '../src/store/payments/waiting-refunds.ts'
-import { toRefund } from '../src/store/stripe/convert.ts'
+import { WaitingRefunds } from '../src/features/online-store/payments/waiting-refunds.ts'
+import { toRefund } from '../src/features/online-store/stripe/convert.ts'
 import { FakeRecords } from './fixtures/fake-records.ts'
 
 const held = toRefund({ status: 'pending', pending_reason: 'insufficient_funds', amount: 100 } as never)

@@ -1,6 +1,9 @@
 import { BazaarError, sleep, wasPaid } from '@bazaar/contract'
-import type { PaymentSystem } from '../../../apps/frontend/src/store/checkout/payment-system.ts'
-import { defaultSettings, type StoreSettings } from '../../../apps/frontend/src/store/storage/stored-settings.ts'
+import type { PaymentSystem } from '../../../apps/frontend/src/features/online-store/checkout/payment-system.ts'
+import {
+  defaultSettings,
+  type StoreSettings,
+} from '../../../apps/frontend/src/features/online-store/storage/stored-settings.ts'
 import { FakeClock } from '../../../packages/contract/test/fake-clock.ts'
 import { createSeededRandom, type SeededRandom } from '../../../packages/lab/src/workload/seeded-random.ts'
 import { hourMs, minuteMs } from './durations.ts'

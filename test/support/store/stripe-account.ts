@@ -1,7 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { systemClock } from '@bazaar/contract'
 import type { Test } from 'tap'
-import { isTestKey, StripeGateway, stripeApiVersion } from '../../../apps/frontend/src/store/stripe/gateway.ts'
+import {
+  isTestKey,
+  StripeGateway,
+  stripeApiVersion,
+} from '../../../apps/frontend/src/features/online-store/stripe/gateway.ts'
 import { StripeServer } from '../mocks/stripe-api/stripe-server.ts'
 import type { Params } from '../mocks/stripe-api/types.ts'
 

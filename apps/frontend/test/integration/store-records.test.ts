@@ -8,7 +8,7 @@ import { StripeServer } from '../../../../test/support/mocks/stripe-api/stripe-s
 import { createImage } from '../../../../test/support/store/store-setup.ts'
 import { createTempDirectory } from '../../../../test/support/temp-directory.ts'
 import { waitFor } from '../../../../test/support/wait.ts'
-import { getSkuImageId } from '../../src/store/images/image-records.ts'
+import { getSkuImageId } from '../../src/features/online-store/images/image-records.ts'
 import { FakeRecordLog, startStoreServer } from '../fixtures/store-servers.ts'
 
 const stripe = await StripeServer.start()

@@ -4,7 +4,7 @@ import { startMockSmtpServer } from '../../../../test/support/mocks/smtp-server.
 import { StripeServer } from '../../../../test/support/mocks/stripe-api/stripe-server.ts'
 import { createImage } from '../../../../test/support/store/store-setup.ts'
 import { waitFor } from '../../../../test/support/wait.ts'
-import { draftSettingsPath } from '../../src/store/storage/store-records.ts'
+import { draftSettingsPath } from '../../src/features/online-store/storage/store-records.ts'
 import { FakeRecordLog, startStoreServer } from '../fixtures/store-servers.ts'
 
 const stripe = await StripeServer.start()

@@ -1,9 +1,9 @@
 import { hash } from 'node:crypto'
 import t from 'tap'
 import { assertShape } from '../../../../test/support/assert-shape.ts'
-import { newStoreSettings } from '../../src/store/storage/stored-settings.ts'
+import { newStoreSettings } from '../../src/features/online-store/storage/stored-settings.ts'
 import '../../../../test/support/build.ts'
-import { loadStorefrontBundles } from '../../src/store/storefront/bundles.ts'
+import { loadStorefrontBundles } from '../../src/features/online-store/storefront/bundles.ts'
 import { makeStorefrontSources, makeStoreListing, makeVariant, serveStorefront } from '../fixtures/storefront.ts'
 
 const shirt = makeStoreListing('shirt', {

@@ -1,8 +1,8 @@
 /** Connects the admin's code to the frontend's route handlers, without a socket. */
 import assert from 'node:assert/strict'
 import { BazaarError } from '@bazaar/contract'
+import { paymentRoutes } from '../../../../apps/frontend/src/features/online-store/routes/payments.ts'
 import { orderRoutes } from '../../../../apps/frontend/src/orders/routes/orders.ts'
-import { paymentRoutes } from '../../../../apps/frontend/src/store/routes/payments.ts'
 import { cachedOrders } from '../../../../packages/web/src/admin/orders/order-cache.ts'
 import { registerMessage } from '../../../../packages/web/src/admin/register/cart.ts'
 import { clusterStatus } from '../../../../packages/web/src/admin/state/cluster-status.ts'

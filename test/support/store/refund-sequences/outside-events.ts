@@ -1,5 +1,5 @@
 /** What buyers, banks, Stripe's Dashboard and integrations do to an order that was paid through Stripe. */
-import { addWithdrawal } from '../../../../apps/frontend/src/store/checkout/withdrawals.ts'
+import { addWithdrawal } from '../../../../apps/frontend/src/features/online-store/checkout/withdrawals.ts'
 import { refundInDialog, refundMethods } from './refund-dialog.ts'
 import type { Action, Step } from './step.ts'
 

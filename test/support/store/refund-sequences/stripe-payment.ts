@@ -1,4 +1,4 @@
-import { type RefundAttempt, StripeError } from '../../../../apps/frontend/src/store/stripe/types.ts'
+import { type RefundAttempt, StripeError } from '../../../../apps/frontend/src/features/online-store/stripe/types.ts'
 import { sum } from './cents.ts'
 
 /** What Stripe does with a request for a refund. If it's `unconfirmed`, the request never arrives. */

@@ -1,0 +1,131 @@
+import {
+  BazaarError,
+  listWithdrawals,
+  rethrowUnexpected,
+  type Withdrawal,
+  type WithdrawalReceipt,
+  type WithdrawalRequest,
+  wasPaid,
+} from '@bazaar/contract'
+import { LRUCache } from 'lru-cache'
+import type { BuyerRecord } from '../../../orders/buyers/buyer-entry.ts'
+import type { PaymentBasics } from '../payments/basics.ts'
+import type { CheckoutImport } from '../payments/checkout-import.ts'
+import type { ReadAllowance } from '../payments/read-allowance.ts'
+import type { StoreOrder } from '../payments/settlement-types.ts'
+import type { Settler } from '../payments/settler.ts'
+import { addWithdrawal, findCoveringWithdrawal } from './withdrawals.ts'
+
+/** The shortest pause between two reads for one buyer whose session is open. */
+const minReadIntervalMs = 5000
+
+/** How many sessions' last reads are remembered. */
+const maxTrackedSessions = 10_000
+
+export interface BuyerOrdersDeps extends PaymentBasics<'account' | 'orders' | 'buyers' | 'wallClock'> {
+  readonly settler: Settler
+  readonly checkoutImport: CheckoutImport
+  readonly isBackfilled: () => boolean
+  readonly allowance: ReadAllowance
+}
+
+/** What happens after the checkout. An id that no order has never reaches Stripe. */
+export class BuyerOrders {
+  readonly #deps: BuyerOrdersDeps
+  readonly #lastReadAt = new LRUCache<string, number>({ max: maxTrackedSessions })
+
+  constructor(deps: BuyerOrdersDeps) {
+    this.#deps = deps
+  }
+
+  /** Returns a session's order. If that is unpaid, asks Stripe first, because the buyer has probably just paid. */
+  async find(sessionId: string): Promise<StoreOrder> {
+    const { orders, settler } = this.#deps
+    const order = await orders.findByStripeId(sessionId)
+
+    // Only the session's id is the buyer's secret. That of the PaymentIntent is also on receipts.
+    if (order?.payment.sessionId !== sessionId) {
+      throw new BazaarError('ORDER_NOT_FOUND', 'this shop has no order with this Checkout Session')
+    }
+    if (!this.#beginRead(order)) return order
+
+    // If Stripe is down, the buyer still sees their order as the shop knows it.
+    return (await settler.settle(order.number, true).catch(rethrowUnexpected)) ?? order
+  }
+
+  /** Records that a buyer withdraws from an order, or from part of it. A retry returns the first receipt. */
+  async withdraw(request: WithdrawalRequest): Promise<WithdrawalReceipt> {
+    const { account, settler, buyers, checkoutImport } = this.#deps
+    const order = await this.#findWithdrawable(request)
+    const { number } = order
+    if (!wasPaid(order)) throw new BazaarError('WRONG_STATE', `order ${number} wasn't paid, so there is no contract`)
+
+    // The receipt needs the buyer and the name. A withdrawal has a deadline, so it counts even if they can't be saved.
+    const items = request.items?.trim() || null
+    const withdrawal = await this.#prepareWithdrawal(order, items)
+    const record = await checkoutImport.getOrFetch(number).catch(rethrowUnexpected)
+    const name = request.name?.trim()
+    if (name && order.payment.withdrawnAt === undefined) {
+      await buyers.setWithdrawalName(number, name).catch(rethrowUnexpected)
+    }
+
+    const updated = await settler.update(number, current => {
+      const payment = addWithdrawal(current, withdrawal)
+      return payment && { payment }
+    })
+
+    const { at, isPartial } = (updated && findCoveringWithdrawal(updated.payment, withdrawal)) ?? withdrawal
+    const isMailed = account.sendsEmail && Boolean(record?.buyer?.email)
+    return { number, at, isPartial, items: isPartial ? items : null, isMailed }
+  }
+
+  /**
+   * Saves the items before the withdrawal is logged, because neither the seller nor the receipt can do without them.
+   */
+  async #prepareWithdrawal({ number, payment }: StoreOrder, items: string | null): Promise<Withdrawal> {
+    const at = new Date(this.#deps.wallClock()).toISOString()
+    if (items === null) return { at, isPartial: false }
+
+    const covering = listWithdrawals(payment).find(({ isPartial }) => !isPartial)
+    return covering ?? { at: await this.#deps.buyers.saveWithdrawnItems(number, { at, items }), isPartial: true }
+  }
+
+  /** Without the right email address, the response is the same whether the order is paid, unpaid or missing. */
+  async #findWithdrawable({ page: sessionId, number, email }: WithdrawalRequest): Promise<StoreOrder> {
+    if (sessionId !== undefined) return this.find(sessionId)
+
+    const enteredEmail = email?.trim().toLowerCase()
+    if (number !== undefined && enteredEmail) {
+      const record = await this.#findBuyer(number)
+      const isBuyer = record?.buyer?.email?.toLowerCase() === enteredEmail
+      const order = isBuyer ? await this.#deps.orders.findWithPayment(number) : null
+      if (order !== null) return order
+    }
+
+    throw new BazaarError('ORDER_NOT_FOUND', 'no order has this number and this email address')
+  }
+
+  /** Asks Stripe only until the backfill is done. Its errors are hidden, because only a paid order could cause one. */
+  async #findBuyer(number: number): Promise<BuyerRecord | null> {
+    const { buyers, checkoutImport, allowance } = this.#deps
+    const saved = await buyers.get(number)
+    if (this.#deps.isBackfilled() || !allowance.hasSpareReads) return saved
+
+    return (await checkoutImport.getOrFetch(number).catch(rethrowUnexpected)) ?? saved
+  }
+
+  /** The first read for a session is always allowed. Further ones are spaced out, and need spare reads. */
+  #beginRead({ payment: { sessionId, status } }: StoreOrder): boolean {
+    const { account, allowance, wallClock } = this.#deps
+    if (status !== 'open' || account.isPaused) return false
+
+    const lastReadAt = this.#lastReadAt.get(sessionId)
+    if (lastReadAt !== undefined) {
+      const isTooSoon = Math.abs(wallClock() - lastReadAt) < minReadIntervalMs
+      if (isTooSoon || !allowance.hasSpareReads) return false
+    }
+
+    this.#lastReadAt.set(sessionId, wallClock())
+    return true
+  }
+}

@@ -1,0 +1,122 @@
+import { type LogEntry, type OrderLogEvent, type PositionMap, toLoggedOrder } from '@bazaar/contract'
+import type { OrderEventReader } from '../../../../events/order-event-reader.ts'
+import { type StoreOrders, withPayment } from '../../payments/store-orders.ts'
+import { isCanceledAfterCheckout, updateCancellationEmail } from './cancellation-email.ts'
+import {
+  addEmails,
+  announcesEmptyParcel,
+  cancelFailedRefundEmails,
+  cancelShippingEmail,
+  createQueuedEmail,
+  findNewEmails,
+  type NeedsShipping,
+  needsPreviousEntry,
+} from './email-rules.ts'
+import type { Outbox, OutboxEdit } from './outbox.ts'
+
+/** The position is also saved after this many log entries without an email, which bounds the replay after a restart. */
+const maxUnsavedEntries = 10_000
+
+/** Older releases retried a confirmation for this long, and noted it in the order only once that had ended. */
+const legacyRetryWindowMs = 25 * 60 * 60_000
+
+export interface EventFollowerDeps {
+  readonly outbox: Outbox
+  readonly orderEvents: Pick<OrderEventReader, 'readAfter'>
+  readonly positions: PositionMap
+  readonly orders: Pick<StoreOrders, 'listSince'>
+  readonly needsShipping: NeedsShipping
+  /** In ms since 1970. */
+  readonly wallClock: () => number
+}
+
+/** Turns order events into queued emails. The emails and the position are saved together, so each is queued once. */
+export class EventFollower {
+  readonly #deps: EventFollowerDeps
+
+  constructor(deps: EventFollowerDeps) {
+    this.#deps = deps
+  }
+
+  /**
+   * Runs until `signal` aborts. If no position is saved yet, it begins after the log index `firstIndex`. `isUpgrade`
+   * means that email was already on before then.
+   */
+  async run(firstIndex: number, signal: AbortSignal, { isUpgrade = false } = {}): Promise<void> {
+    const { outbox, orderEvents, positions } = this.#deps
+    const { position, cancellationPosition } = outbox
+    let savedIndex = position === null ? firstIndex : positions.toIndex(position)
+
+    // An older release passes over cancellations without saving its position, so they come up again after the upgrade.
+    const isOwnPosition = position !== null && cancellationPosition !== null && cancellationPosition >= position
+    const cancellationIndex = isOwnPosition ? positions.toIndex(cancellationPosition) : firstIndex
+    const save = (edits: readonly OutboxEdit[], index: number) =>
+      outbox.update(edits, positions.toPosition(index), positions.toPosition(Math.max(index, cancellationIndex)))
+
+    const unsent = position === null && isUpgrade ? await this.#findUnsentConfirmations() : []
+    await (isOwnPosition ? outbox.update([]) : save(unsent, savedIndex))
+
+    for await (const { changes, lastIndex } of orderEvents.readAfter(savedIndex, signal)) {
+      const edits: OutboxEdit[] = []
+      for (const { entry } of changes)
+        edits.push(...(await this.#toEdits(entry, entry.index > cancellationIndex, signal)))
+
+      // An aborted read of a previous entry may have hidden an email.
+      if (signal.aborted) return
+      if (edits.length === 0 && lastIndex - savedIndex < maxUnsavedEntries) continue
+
+      await save(edits, lastIndex)
+      savedIndex = lastIndex
+    }
+  }
+
+  /** Finds the recent paid orders that an older release was still trying to confirm. */
+  async #findUnsentConfirmations(): Promise<OutboxEdit[]> {
+    const { orders, wallClock } = this.#deps
+    const confirmation = createQueuedEmail('confirmation', wallClock())
+    const edits: OutboxEdit[] = []
+
+    for await (const order of orders.listSince(wallClock() - legacyRetryWindowMs)) {
+      const payment = withPayment(order)?.payment
+      const isUnsent = order.state === 'placed' && payment?.status === 'paid' && payment.emailStatus === undefined
+      if (isUnsent) edits.push({ number: order.number, edit: emails => addEmails(emails, [confirmation]) })
+    }
+
+    return edits
+  }
+
+  async #toEdits(entry: LogEntry, isAfterUpgrade: boolean, signal: AbortSignal): Promise<OutboxEdit[]> {
+    const order = withPayment(toLoggedOrder(entry))
+    if (entry.type !== 'order' || order === null) return []
+
+    const { number } = order
+    if (entry.change?.packed === false) return [{ number, edit: cancelShippingEmail }]
+
+    const previous = needsPreviousEntry(order.payment) ? await this.#readPreviousEntry(entry, signal) : null
+    const candidates = findNewEmails({ entry, order, previous })
+    const added = candidates.filter(email => !announcesEmptyParcel(email, order, this.#deps.needsShipping))
+    const edits: OutboxEdit[] = []
+
+    if (added.length > 0 || order.payment.failedRefundCount) {
+      edits.push({ number, edit: emails => addEmails(cancelFailedRefundEmails(emails, order), added) })
+    }
+    if (isAfterUpgrade && isCanceledAfterCheckout(order)) {
+      edits.push({ number, edit: emails => updateCancellationEmail(emails, { entry, order }) })
+    }
+
+    return edits
+  }
+
+  async #readPreviousEntry({ number, before }: OrderLogEvent, signal: AbortSignal): Promise<OrderLogEvent | null> {
+    if (before === undefined) return null
+
+    for await (const { changes, lastIndex } of this.#deps.orderEvents.readAfter(before - 1, signal)) {
+      if (lastIndex < before) continue
+
+      const entry = changes[0]?.entry
+      return entry?.index === before && entry.type === 'order' && entry.number === number ? entry : null
+    }
+
+    return null
+  }
+}

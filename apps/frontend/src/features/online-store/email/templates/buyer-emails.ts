@@ -1,0 +1,313 @@
+import {
+  calculateOrderTotal,
+  chooseLanguage,
+  type EmailKind,
+  fromLoggedTracking,
+  getTrackingUrl,
+  type Language,
+  languages,
+  type OrderTerms,
+  sumAmounts,
+} from '@bazaar/contract'
+import { formatAddressLines } from '@bazaar/contract/api/address'
+import { isPartlyWithdrawn, isPickup, listWithdrawals } from '@bazaar/contract/api/order-status'
+import { chooseCurrencyDisplay, followsEuRules } from '@bazaar/contract/store/region'
+import { translatePageTitles, translateTitle } from '@bazaar/contract/store/standard-titles'
+import { formatTaxNote, resolveTaxNote, type TaxSettings } from '@bazaar/contract/store/tax-note'
+import type { BuyerRecord } from '../../../../orders/buyers/buyer-entry.ts'
+import { getMethodTitle, getOrderTerms } from '../../checkout/order-terms.ts'
+import { describeWithdrawals } from '../../checkout/withdrawals.ts'
+import type { StoreOrder } from '../../payments/settlement-types.ts'
+import { getPolicyLinks } from '../../settings/policy-links.ts'
+import type { StoreSettings } from '../../storage/stored-settings.ts'
+import type { NeedsShipping } from '../outbox/email-rules.ts'
+import type { OutboxEmail } from '../outbox/outbox.ts'
+import { wordings } from './languages/index.ts'
+import type { Wording } from './languages/wording.ts'
+import type { Block, EmailDocument, EmailLink } from './layout.ts'
+
+export type EmailBuyer = Pick<
+  BuyerRecord,
+  'buyer' | 'payerName' | 'language' | 'orderUrl' | 'terms' | 'withdrawalName' | 'withdrawnItems' | 'messages'
+>
+
+export interface BuyerEmailInput {
+  readonly kind: EmailKind
+  readonly refund?: OutboxEmail['refund']
+  readonly messageText?: string | undefined
+  readonly order: StoreOrder
+  readonly record: EmailBuyer
+  /** The shop's public URL. Without one, links are relative to the buyer's order page. */
+  readonly shopUrl?: string | undefined
+  readonly settings: Pick<StoreSettings, 'name' | 'pages' | 'delivery'> & TaxSettings
+  readonly currency: string
+  readonly timeZone: string
+  /** Returns the path of a product's image, relative to the storefront. */
+  readonly getImagePath: (productName: string) => string | undefined
+  readonly needsShipping: NeedsShipping
+}
+
+interface Context extends BuyerEmailInput {
+  /** The order's own terms replace today's. */
+  readonly settings: BuyerEmailInput['settings'] & OrderTerms
+  readonly language: Language
+  readonly wording: Wording
+  readonly formatMoney: (amount: number) => string
+}
+
+/** What each kind of email shows below its first paragraph. */
+const bodies: Record<EmailKind, (context: Context) => Block[]> = {
+  received: describePurchase,
+  'payment-failed': context => [listItems(context, context.wording.labels.orderSummary, 'ordered')],
+  confirmation: describePurchase,
+  shipped: context => [
+    ...describeTracking(context),
+    listItems(context, context.wording.labels.itemsShipped, 'packed'),
+    ...describeDelivery(context),
+  ],
+  pickup: context => [
+    ...linkToOrder(context),
+    listItems(context, context.wording.labels.orderSummary, 'remaining'),
+    ...describeDelivery(context),
+  ],
+  refunded: context => [...describeRefund(context), ...listRefundedItems(context), ...linkToOrder(context)],
+  canceled: context => [
+    ...describePendingRefund(context),
+    ...linkToOrder(context),
+    listItems(context, context.wording.labels.orderSummary, 'ordered'),
+  ],
+  withdrawal: context => [
+    ...listWithdrawnItems(context),
+    { type: 'paragraph', text: context.wording.withdrawalNextSteps },
+    ...linkToOrder(context),
+    ...summarizeOrder(context),
+  ],
+  message: context => [{ type: 'paragraph', text: context.messageText ?? '' }, ...linkToOrder(context)],
+}
+
+/** Writes an email to a buyer, in the language that they chose in the storefront. */
+export function createBuyerEmail(input: BuyerEmailInput): EmailDocument {
+  const { kind, order, record, currency } = input
+  const storeSettings = { ...input.settings, currency }
+  const settings = { ...storeSettings, ...getOrderTerms(order, record, storeSettings) }
+  const language = chooseLanguage(record.language)
+  const wording = wordings[language]
+  const currencyDisplay = chooseCurrencyDisplay(currency, [record.buyer?.address?.country])
+  const money = new Intl.NumberFormat(language, { style: 'currency', currency, currencyDisplay })
+  const context: Context = { ...input, settings, language, wording, formatMoney: amount => money.format(amount) }
+
+  const { heading } = wording.emails[kind]
+  const subject = wording.subject(heading, order.number)
+  // An email about a test order says so in its subject and its text.
+  const { isTest } = order.payment
+  const testNotice: Block[] = isTest ? [{ type: 'notice', text: wording.testNotice }] : []
+  const isContractual = kind === 'received' || kind === 'confirmation' || kind === 'withdrawal'
+
+  return {
+    language,
+    subject: isTest ? `${wording.testPrefix} ${subject}` : subject,
+    heading,
+    blocks: [
+      ...testNotice,
+      ...introduce(context),
+      ...bodies[kind](context),
+      { type: 'paragraph', text: wording.questions },
+    ],
+    footerLinks: createFooterLinks(context),
+    policies: isContractual ? translatePageTitles(settings.pages, language) : [],
+  }
+}
+
+function introduce({
+  kind,
+  order,
+  record,
+  refund,
+  settings,
+  timeZone,
+  language,
+  wording,
+  formatMoney,
+}: Context): Block[] {
+  const { number, created, updated, payment } = order
+  const withdrawnAt = new Date(listWithdrawals(payment).at(-1)?.at ?? updated)
+  const name = (kind === 'withdrawal' && record.withdrawalName) || record.payerName || record.buyer?.name || ''
+
+  const intro = wording.emails[kind].intro({
+    number,
+    storeName: settings.name,
+    orderDate: new Date(created).toLocaleDateString(language, { dateStyle: 'long', timeZone }),
+    refundAmount: formatMoney(refund?.amount ?? payment.refunded ?? 0),
+    withdrawalTime: withdrawnAt.toLocaleString(language, { dateStyle: 'long', timeStyle: 'long', timeZone }),
+    isPartlyWithdrawn: isPartlyWithdrawn(payment),
+    isDebitPending: payment.status === 'processing',
+  })
+
+  return [{ type: 'paragraph', text: `${wording.greeting(name)}\n${intro}` }]
+}
+
+/** The receipt must repeat the buyer's statement. It lists all of them, so two in quick succession lose nothing. */
+function listWithdrawnItems({ order: { payment }, record, language, timeZone, wording }: Context): Block[] {
+  if (payment.withdrawals === undefined) return []
+
+  return describeWithdrawals(payment, record.withdrawnItems).map(({ at, isPartial, items }) => {
+    const time = new Date(at).toLocaleString(language, { dateStyle: 'long', timeStyle: 'long', timeZone })
+    return { type: 'section', title: wording.withdrawnOn(time), text: isPartial ? (items ?? '') : wording.wholeOrder }
+  })
+}
+
+function describePurchase(context: Context): Block[] {
+  const { labels, withdrawalRight } = context.wording
+  const withdrawal: Block = { type: 'section', title: labels.rightOfWithdrawal, text: withdrawalRight }
+
+  return [
+    ...linkToOrder(context),
+    ...summarizeOrder(context),
+    ...describeDelivery(context),
+    ...(followsEuRules(context.settings) ? [withdrawal] : []),
+  ]
+}
+
+function linkToOrder({ record, wording }: Context, mainLinks: readonly EmailLink[] = []): Block[] {
+  const orderLinks = record.orderUrl ? [{ label: wording.labels.viewOrder, url: record.orderUrl }] : []
+  const links = [...mainLinks, ...orderLinks]
+  return links.length === 0 ? [] : [{ type: 'links', links }]
+}
+
+function describeTracking(context: Context): Block[] {
+  const { order, record, language, wording } = context
+  if (order.tracking === undefined) return linkToOrder(context)
+
+  const tracking = fromLoggedTracking(order.tracking)
+  const url = getTrackingUrl(tracking, record.buyer?.address)
+  const code = `${tracking.carrier} ${tracking.number}`.trim()
+  const text = `${wording.labels.trackingNumber}${languages[language].colon} ${code}`
+
+  return [...linkToOrder(context, url ? [{ label: wording.labels.trackPackage, url }] : []), { type: 'note', text }]
+}
+
+/** Only the list of what was ordered has prices. */
+function listItems(context: Context, title: string, units: 'ordered' | 'remaining' | 'packed' | 'returned'): Block {
+  const { order, wording, formatMoney, getImagePath, needsShipping } = context
+  const items = order.lines.flatMap(({ name, title = name, quantity, returned, price }) => {
+    const remaining = quantity - returned
+    const count = { ordered: quantity, remaining, packed: remaining, returned }[units]
+    if (count === 0 || (units === 'packed' && !needsShipping(name))) return []
+
+    const imagePath = getImagePath(name)
+    return {
+      title,
+      detail: wording.quantity(count),
+      amount: units === 'ordered' ? formatMoney(count * price) : undefined,
+      imageUrl: imagePath && resolveUrl(imagePath, context),
+    }
+  })
+
+  return { type: 'items', title, items }
+}
+
+function summarizeOrder(context: Context): Block[] {
+  const { order, settings, language, wording, formatMoney } = context
+  const { extras = [], payment } = order
+
+  const rows = extras.map(({ title, price }) => ({
+    label: wording.adjustmentTitles.get(title) ?? translateTitle(title, language),
+    amount: formatMoney(price),
+  }))
+  const total = formatMoney(payment.amount ?? calculateOrderTotal(order))
+  const blocks: Block[] = [
+    listItems(context, wording.labels.orderSummary, 'ordered'),
+    { type: 'totals', rows: [...rows, { label: wording.labels.total, amount: total, isTotal: true }] },
+  ]
+
+  // What Stripe charged counts before the settings.
+  const hasTax = payment.tax !== undefined
+  const isTaxAdded = hasTax ? extras.some(({ title }) => title === 'Tax') : settings.stripeTax === 'exclusive'
+
+  // Until a bank debit has arrived, the order doesn't know the tax that Stripe added.
+  if (isTaxAdded) return payment.amount === undefined ? [...blocks, { type: 'note', text: wording.taxAdded }] : blocks
+
+  const text = describeIncludedTax(context)
+  return text === '' ? blocks : [...blocks, { type: 'note', text }]
+}
+
+function describeIncludedTax({ order: { payment }, settings, language, wording, formatMoney }: Context): string {
+  const note = resolveTaxNote(settings)
+  const sentence = formatTaxNote(settings, language)
+
+  if (payment.tax !== undefined) {
+    const included = wording.taxIncluded(formatMoney(payment.tax))
+    return note === 'custom' ? `${included} ${sentence}` : included
+  }
+
+  // With Stripe Tax, a price includes only the tax that Stripe found in it, and an export has none.
+  return settings.stripeTax !== null && note === 'included' ? '' : sentence
+}
+
+/** A shipping method's text is where the seller states the delivery time, or where to pick up. */
+function describeDelivery({ order, record, settings, language, wording }: Context): Block[] {
+  const { labels } = wording
+  const { name = null, address = null } = record.buyer ?? {}
+  const blocks: Block[] = []
+
+  if (address !== null && !isPickup(order)) {
+    blocks.push({
+      type: 'section',
+      title: labels.shippingTo,
+      text: formatAddressLines(name, address, language).join('\n'),
+    })
+  }
+
+  const title = isPickup(order) ? labels.pickup : labels.shippingMethod
+  const method = translateTitle(getMethodTitle(order, settings) ?? '', language)
+  const lines = [method, settings.deliveryText].filter(line => line && line !== title)
+  if (lines.length > 0) blocks.push({ type: 'section', title, text: lines.join('\n') })
+
+  return blocks
+}
+
+function describeRefund({ order, refund, wording, formatMoney }: Context): Block[] {
+  const total = sumAmounts([refund?.total ?? 0, order.payment.refundedOutside ?? 0])
+  const sentences = [
+    refund !== undefined && total > refund.amount && wording.refundedSoFar(formatMoney(total)),
+    order.state === 'cancelled' && wording.orderCanceled,
+  ].filter(Boolean)
+
+  return sentences.length === 0 ? [] : [{ type: 'paragraph', text: sentences.join(' ') }]
+}
+
+/** The order doesn't say which items a refund pays for, so this lists all returns, or all of a canceled order. */
+function listRefundedItems(context: Context): Block[] {
+  const { order, wording } = context
+  if (order.state === 'cancelled') return [listItems(context, wording.labels.orderSummary, 'ordered')]
+
+  const hasReturns = order.lines.some(({ returned }) => returned > 0)
+  return hasReturns ? [listItems(context, wording.labels.returnedSoFar, 'returned')] : []
+}
+
+function describePendingRefund({ order, wording, formatMoney }: Context): Block[] {
+  const { pendingRefunds } = order.payment
+  return pendingRefunds ? [{ type: 'paragraph', text: wording.refundPending(formatMoney(pendingRefunds)) }] : []
+}
+
+function createFooterLinks(context: Context): EmailLink[] {
+  const { kind, order, record, settings, shopUrl, language, wording } = context
+  const { orderUrl } = record
+  if (!orderUrl) return []
+
+  const links = getPolicyLinks(settings.pages, language).flatMap(({ title, link }) => {
+    const url = resolveUrl(link, context)
+    return url ? { label: title, url } : []
+  })
+  if (!followsEuRules(settings)) return links
+
+  // The order's page may be on the seller's own website, which has no withdrawal form.
+  const pageUrl = shopUrl === undefined ? orderUrl : `${shopUrl}order${URL.parse(orderUrl)?.search ?? ''}`
+  const canWithdraw = (kind !== 'withdrawal' || isPartlyWithdrawn(order.payment)) && order.state !== 'cancelled'
+  return canWithdraw ? [...links, { label: wording.labels.withdraw, url: `${pageUrl}#withdraw` }] : links
+}
+
+function resolveUrl(path: string, { shopUrl, record }: Context): string | undefined {
+  const baseUrl = shopUrl ?? record.orderUrl
+  return baseUrl ? URL.parse(path, baseUrl)?.href : undefined
+}

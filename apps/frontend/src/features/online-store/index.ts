@@ -1,0 +1,75 @@
+import { BacklogAge } from '../../cluster/backlog-age.ts'
+import type { Core } from '../../core/core.ts'
+import type { Feature } from '../../core/feature.ts'
+import type { StoreHooks } from '../../store/hooks.ts'
+import { CatalogMirror } from './listings/catalog-mirror.ts'
+import { StripeCheckSchedule } from './payments/stripe-check.ts'
+import { registerStoreApi } from './routes/api.ts'
+import { storefrontRoutes } from './routes/storefront.ts'
+import { createStoreServices, type StoreOptions } from './services.ts'
+
+export { LegacyStoreFiles } from './legacy/store-files.ts'
+export type { StoreOptions }
+
+/** The online store: listings, the storefront, checkout, payments, and email. */
+export function createStoreFeature(core: Core, options: StoreOptions): Feature & { hooks: StoreHooks } {
+  const mirror = new CatalogMirror({ catalogs: core.catalogPool, getSeenIndex: () => core.cache.highestSeenIndex })
+  const services = createStoreServices(core, mirror, options)
+  const { shared, publicUrl } = core
+  const { store, listings, brandImages, payments, emails } = services
+  const stripeChecks = new StripeCheckSchedule()
+  const backlogAge = new BacklogAge('emails', () => emails.findOldestUnsent(), core)
+
+  return {
+    addRoutes: app => registerStoreApi(app, core, services),
+    addPages: app => app.register(storefrontRoutes, { shared, publicUrl, store, listings, brandImages }),
+    addMetrics: ({ gauge }) =>
+      gauge('bazaar_email_backlog_age_seconds', 'Age of the oldest queued email to a customer.', () =>
+        backlogAge.read(),
+      ),
+    alertSources: [
+      () => emails.listAlerts(),
+      () => (store.exists ? payments.accountAlerts : []),
+      () => (store.exists ? payments.listOrderAlerts() : []),
+    ],
+    isInUse: () => store.exists,
+    async runOnceLoaded(signal) {
+      await Promise.all([services.run(signal), emails.outageNotifier.run(signal)])
+    },
+    load: () => store.load(),
+    runOnceServing(readIndex, signal) {
+      backlogAge.start(signal)
+      return emails.job.run(readIndex, signal)
+    },
+    stop: () => emails.job.stop(),
+    hooks: {
+      get exists() {
+        return store.exists
+      },
+      get isLocked() {
+        return store.snapshot.isLocked
+      },
+      get currency() {
+        return store.currency
+      },
+      get sendsEmail() {
+        return store.sendsEmail
+      },
+      get eraseAfterMonths() {
+        return store.settings.eraseAfterMonths ?? null
+      },
+      catalogListener: mirror,
+      noteCommandResult: (command, success) => mirror.noteCommandResult(command, success),
+      async findBuyer(number) {
+        await store.waitUntilLoaded()
+        return payments.checkoutImport.getOrFetch(number)
+      },
+      readTaxCodes: () => listings.readTaxCodes(),
+      readSkusWithoutShipping: () => listings.readSkusWithoutShipping(),
+      withManualPayment: (number, markAsPaid) => payments.withManualPayment(number, markAsPaid),
+      async checkConnection(timeoutMs) {
+        if (store.exists && stripeChecks.observeRequest(Date.now())) await payments.checkConnection(timeoutMs)
+      },
+    },
+  }
+}

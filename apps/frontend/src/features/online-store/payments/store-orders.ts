@@ -1,0 +1,174 @@
+import { hash, randomUUID } from 'node:crypto'
+import {
+  BazaarError,
+  type Command,
+  type CommandSuccess,
+  type Extra,
+  getOrderPayment,
+  isStoreOrder,
+  type LineRequest,
+  type LoggedOrder,
+  type OrderPage,
+  type PaymentUpdate,
+  storeKeyPrefix,
+  toScopedKey,
+} from '@bazaar/contract'
+import { rebuiltKeyPrefix } from '@bazaar/contract/log/original-numbers'
+import type { CommandSender } from '../../../orders/command-sender.ts'
+import { submitToAnyLeader } from '../../../orders/older-leader.ts'
+import type { OrderQueries } from '../../../orders/queries.ts'
+import type { StoreOrder } from './settlement-types.ts'
+
+const ordersPerPage = 500
+
+/** In seconds. It outlasts a Checkout Session. A cart that is still reserved after this long raises an alert. */
+const reservationSeconds = 25 * 60 * 60
+
+export interface Cart {
+  /** The idempotency key. */
+  readonly key: string
+  readonly lines: readonly LineRequest[]
+  readonly extras: readonly Extra[]
+  /** Whether a product in the cart has a per-customer limit. */
+  readonly hasLimitedProduct: boolean
+  /** False if there is nothing to ship or pick up, which keeps the order out of the shipping list. */
+  readonly needsShipping: boolean
+}
+
+export type RebuiltOrder = Omit<Extract<Command, { type: 'rebuild' }>, 'type' | 'key'>
+
+type ListQuery = { storeOrders: 'active' | 'all'; since: number; count: number } | { state: 'held'; limit: number }
+
+export interface StoreOrdersDeps {
+  readonly commands: Pick<CommandSender, 'submit'>
+  readonly queries: Pick<OrderQueries, 'execute'>
+}
+
+/** Reads and changes the orders that were placed in the online store. */
+export class StoreOrders {
+  readonly #deps: StoreOrdersDeps
+
+  constructor(deps: StoreOrdersDeps) {
+    this.#deps = deps
+  }
+
+  /** Creates an unpaid order that reserves the items. @throws BazaarError such as OUT_OF_STOCK */
+  reserve({ key, lines, extras, hasLimitedProduct, needsShipping }: Cart): Promise<LoggedOrder> {
+    return this.#submit({
+      type: 'order',
+      key: storeKeyPrefix + key,
+      lines: [...lines],
+      extras: extras.length > 0 ? [...extras] : undefined,
+      // The storefront has no accounts, so each order gets its own customer id, and the limit applies per order.
+      customer: hasLimitedProduct ? `${storeKeyPrefix}${key}`.slice(0, 255) : undefined,
+      hold: reservationSeconds,
+      packed: needsShipping ? false : undefined,
+    })
+  }
+
+  /**
+   * `by` is the name of the token that the order's history shows.
+   *
+   * @throws BazaarError `CHANGED` if the order has changed since it was read, or a rejection such as `OUT_OF_STOCK`
+   */
+  async updatePayment(
+    { number, index }: LoggedOrder,
+    update: PaymentUpdate,
+    by?: string,
+    clientKey?: string,
+  ): Promise<StoreOrder> {
+    // With the prefix, a client's key could be too long.
+    const id = clientKey === undefined ? randomUUID() : hash('sha256', clientKey, 'base64url')
+    const key = toScopedKey(by, `${storeKeyPrefix}payment ${id}`)
+    const updated = await this.#submit({ type: 'payment', key, number, ifIndex: index, update }).catch(error => {
+      if (error.reason !== 'KEY_REUSED') throw error
+      throw new BazaarError('KEY_REUSED', `the idempotency key ${clientKey} was already used for a different request`)
+    })
+    return withPayment(updated) as StoreOrder
+  }
+
+  /** Cancels an order that never got a session. Does nothing if it has changed since it was read. */
+  async cancelUnopened(order: LoggedOrder, ifMatch: string): Promise<void> {
+    const { number } = order
+    const change = { state: 'cancelled', ifState: 'held' } as const
+    const key = `${storeKeyPrefix}end ${number}`
+
+    await this.#submit({ type: 'change', key, number, change, ifMatch }).catch(ignoreRejection)
+  }
+
+  /** Creates a paid order again that was lost with a disk. @throws BazaarError OUT_OF_STOCK or PRODUCT_NOT_FOUND */
+  async rebuild(order: RebuiltOrder): Promise<StoreOrder> {
+    const key = rebuiltKeyPrefix + order.payment.sessionId.slice(-200)
+    return withPayment(await this.#submit({ type: 'rebuild', key, ...order })) as StoreOrder
+  }
+
+  /** Keeps new orders from getting a lost order's number. An older leader can't, which mustn't keep checkout closed. */
+  async skipPast(number: number): Promise<void> {
+    try {
+      await this.#deps.commands.submit({ type: 'skip', key: `${storeKeyPrefix}skip ${number}`, number })
+    } catch (error) {
+      if (!(error instanceof BazaarError && error.reason === 'UPGRADING')) throw error
+    }
+  }
+
+  /** Null if there is no such order, or it wasn't placed in the online store. */
+  async find(number: number): Promise<LoggedOrder | null> {
+    const order = await this.#deps.queries.execute({ number, withKey: true })
+    return order !== null && 'state' in order && isStoreOrder(order) ? order : null
+  }
+
+  /** Like `find`, but also null if the order has no session. */
+  async findWithPayment(number: number): Promise<StoreOrder | null> {
+    return withPayment(await this.find(number))
+  }
+
+  /** Finds an order by the id of its Checkout Session or PaymentIntent. */
+  async findByStripeId(stripeId: string): Promise<StoreOrder | null> {
+    return withPayment(await this.#deps.queries.execute({ stripeId }))
+  }
+
+  /** The orders for which `isPaymentActive` holds, oldest first. */
+  listActive(): AsyncGenerator<LoggedOrder> {
+    return this.#list({ storeOrders: 'active', since: 0, count: ordersPerPage })
+  }
+
+  /** Every order that reserves items, including those that weren't placed in the online store. */
+  listReserved(): AsyncGenerator<LoggedOrder> {
+    return this.#list({ state: 'held', limit: ordersPerPage })
+  }
+
+  /** The orders that were created at or after `since` (in ms since 1970), oldest first. */
+  listSince(since: number): AsyncGenerator<LoggedOrder> {
+    return this.#list({ storeOrders: 'all', since, count: ordersPerPage })
+  }
+
+  async *#list(query: ListQuery): AsyncGenerator<LoggedOrder> {
+    for (let after: number | null = 0; after !== null; ) {
+      const page: OrderPage = await this.#deps.queries.execute({ ...query, after })
+      yield* page.orders
+      after = page.next
+    }
+  }
+
+  async #submit(command: Command): Promise<LoggedOrder> {
+    const { record }: CommandSuccess = await submitToAnyLeader(command, sent => this.#deps.commands.submit(sent))
+    if (record === undefined) throw new BazaarError('INTERNAL', "the leader's response has no order")
+    return record
+  }
+}
+
+/** Null if the order has no session. */
+export function withPayment(order: LoggedOrder | null): StoreOrder | null {
+  const payment = order && getOrderPayment(order)
+  return order && payment && { ...order, payment }
+}
+
+/** Whether the shop rejected a change because of the current state of the order, a product or its stock. */
+export function isRejection(error: unknown): error is BazaarError {
+  return error instanceof BazaarError && [404, 409, 412].includes(error.code)
+}
+
+export function ignoreRejection(error: unknown): null {
+  if (!isRejection(error)) throw error
+  return null
+}

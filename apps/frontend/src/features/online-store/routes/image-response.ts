@@ -1,0 +1,31 @@
+import type { FastifyReply } from 'fastify'
+import { prepared } from '../../../http/prepared-response.ts'
+
+interface ImageResponse {
+  /** Undefined if there is no such image. */
+  readonly version: string | undefined
+  /** Whether the URL names this very version. A server that lags behind may have another, which must not be kept. */
+  readonly isImmutable: boolean
+  read(): Promise<{ readonly contentType: string; readonly bytes: Buffer } | null>
+  notFound(): Error
+}
+
+/** Sends an uploaded image, or a 304 without reading it. */
+export async function sendImage(reply: FastifyReply, response: ImageResponse): Promise<never> {
+  const { version, isImmutable, read, notFound } = response
+  if (version === undefined) throw notFound()
+
+  const etag = `"${version}"`
+  const isUnchanged = reply.request.headers['if-none-match'] === etag
+  const image = isUnchanged ? null : await read()
+  if (image === null && !isUnchanged) throw notFound()
+
+  reply.headers({
+    'cache-control': isImmutable ? 'public, max-age=31536000, immutable' : 'public, max-age=60',
+    'content-security-policy': "default-src 'none'",
+    'x-content-type-options': 'nosniff',
+    etag,
+  })
+
+  return prepared(image === null ? reply.code(304).send() : reply.type(image.contentType).send(image.bytes))
+}

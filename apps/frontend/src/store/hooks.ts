@@ -1,0 +1,32 @@
+/**
+ * The online store is in `features/online-store/`, but this folder must keep a file. Before `upgrade` and `deploy`
+ * accept a commit, they look for the path `apps/frontend/src/store` to see whether it supports the online store. The
+ * releases that are already installed can't learn another path.
+ */
+import type { Command, CommandSuccess } from '@bazaar/contract'
+import type { BuyerRecord } from '../orders/buyers/buyer-entry.ts'
+import type { ChangeFeedListener } from '../products/change-feed.ts'
+
+/** What the core asks the online store, which changes who may order and in which currency. */
+export interface StoreHooks {
+  readonly exists: boolean
+  /** Whether the store's secrets were encrypted with another owner's token. */
+  readonly isLocked: boolean
+  readonly currency?: string
+  readonly sendsEmail?: boolean
+  readonly eraseAfterMonths: number | null
+  readonly catalogListener?: ChangeFeedListener
+  noteCommandResult?(command: Command, success: CommandSuccess | null): void
+  /** Unlike the buyer directory, this may ask Stripe. */
+  findBuyer?(number: number): Promise<BuyerRecord | null>
+  /** The listings' tax codes, by SKU. */
+  readTaxCodes?(): Promise<ReadonlyMap<string, string>>
+  readSkusWithoutShipping?(): Promise<readonly string[]>
+  /** Runs `markAsPaid` for staff, and closes the order's checkout if that succeeds. */
+  withManualPayment?<Result>(number: number, markAsPaid: () => Promise<Result>): Promise<Result>
+  /** Tests the Stripe API key for someone who looks at the alerts. */
+  checkConnection?(timeoutMs: number): Promise<void>
+}
+
+/** For a frontend that can't have a store, such as a classroom's. */
+export const noStore: StoreHooks = { exists: false, isLocked: false, eraseAfterMonths: null }
