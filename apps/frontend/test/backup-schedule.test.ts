@@ -1,7 +1,7 @@
 import t from 'tap'
-import { BackupSystem } from '../src/backups/backup-system.ts'
-import { BackupDestinations } from '../src/backups/destinations.ts'
-import { BackupProgressRecord } from '../src/backups/progress-record.ts'
+import { BackupSystem } from '../src/features/backups/backup-system.ts'
+import { BackupDestinations } from '../src/features/backups/destinations.ts'
+import { BackupProgressRecord } from '../src/features/backups/progress-record.ts'
 import {
   type DestinationProgress,
   failAttempt,
@@ -9,7 +9,7 @@ import {
   getNextBackupTime,
   initialProgress,
   startAttempt,
-} from '../src/backups/schedule.ts'
+} from '../src/features/backups/schedule.ts'
 import { FakeRecords } from './fixtures/fake-records.ts'
 
 const minuteMs = 60_000

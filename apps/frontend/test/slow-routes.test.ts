@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net'
 import Fastify from 'fastify'
 import t, { type Test } from 'tap'
-import { backupRoutes } from '../src/backups/routes.ts'
+import { backupRoutes } from '../src/features/backups/routes.ts'
 import { storeEmailRoutes } from '../src/features/online-store/routes/emails.ts'
 import { paymentRoutes } from '../src/features/online-store/routes/payments.ts'
 import { settingsRoutes } from '../src/features/online-store/routes/store.ts'

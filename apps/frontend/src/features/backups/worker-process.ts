@@ -2,7 +2,7 @@ import { fork } from 'node:child_process'
 import { join } from 'node:path'
 import type { Readable } from 'node:stream'
 import type { BackupProblem, BackupTask, BackupTaskOutcome, BackupTaskResults } from '@bazaar/backup'
-import { frontendDistDirectory } from '../http/pages.ts'
+import { frontendDistDirectory } from '../../http/pages.ts'
 
 /** A backup or a download is stopped after this long. It allows for 10 GB at 10 Mbit/s, there and back. */
 const backupTimeoutMs = 6 * 60 * 60 * 1000

@@ -7,7 +7,7 @@ import {
   type RecordWrite,
   recordPaths,
 } from '@bazaar/contract'
-import type { SharedState } from '../records/shared-state.ts'
+import type { SharedState } from '../../records/shared-state.ts'
 import type { BackupTaskRunner } from './worker-process.ts'
 
 export const lockedBucketProblem: BackupProblem = {

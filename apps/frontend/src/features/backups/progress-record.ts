@@ -1,8 +1,8 @@
 import type { BackupSeries } from '@bazaar/backup'
 import { createBackupShopId } from '@bazaar/backup/names'
 import { type RecordWrite, recordPaths } from '@bazaar/contract'
-import type { SharedState } from '../records/shared-state.ts'
-import { retryOnConflict } from '../tasks/retry-on-conflict.ts'
+import type { SharedState } from '../../records/shared-state.ts'
+import { retryOnConflict } from '../../tasks/retry-on-conflict.ts'
 import { type DestinationProgress, initialProgress } from './schedule.ts'
 
 /** How many destinations are remembered. Each server of a shop may have its own, and the owner may change them. */

@@ -9,8 +9,8 @@ import {
   type Clock,
   recordPaths,
 } from '@bazaar/contract'
-import type { BackupTracker } from '../cluster/backup-tracker.ts'
-import type { SharedState } from '../records/shared-state.ts'
+import type { BackupTracker } from '../../cluster/backup-tracker.ts'
+import type { SharedState } from '../../records/shared-state.ts'
 import { BackupDestinations, type ConfiguredDestination, lockedBucketProblem } from './destinations.ts'
 import { BackupDownloads } from './downloads.ts'
 import { NightlyBackupJob } from './nightly-job.ts'
