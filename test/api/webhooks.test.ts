@@ -14,7 +14,7 @@ import { readWebhooks, type StoredWebhook, socketPath, updateLocalWebhooks } fro
 import { Webhook } from 'standardwebhooks'
 import t, { type Test } from 'tap'
 import { OrderEventReader } from '../../apps/frontend/src/events/order-event-reader.ts'
-import { WebhookSender } from '../../apps/frontend/src/webhooks/sender.ts'
+import { WebhookSender } from '../../apps/frontend/src/features/webhooks/sender.ts'
 import { assertWebhookMatchesSpec } from '../../apps/frontend/test/fixtures/openapi-validator.ts'
 import { FakeClock } from '../../packages/contract/test/fake-clock.ts'
 import { PostgresServer } from '../../packages/lab/src/bench/comparison/postgres-server.ts'

@@ -59,7 +59,7 @@ const allowedImports: Record<string, readonly string[]> = {
 }
 
 const frontendRoot = 'apps/frontend/src/'
-const frontendFeatures = ['alerts', 'features/backups', 'classroom', 'features/online-store', 'webhooks']
+const frontendFeatures = ['alerts', 'features/backups', 'classroom', 'features/online-store', 'features/webhooks']
 
 interface SourceFile {
   /** For example, `apps/order/src/main.ts`. */

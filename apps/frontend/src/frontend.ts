@@ -9,8 +9,8 @@ import { runFrontend } from './core/lifecycle.ts'
 import type { CoreSettings } from './core/settings.ts'
 import { createBackupsFeature } from './features/backups/index.ts'
 import { createStoreFeature, type StoreOptions } from './features/online-store/index.ts'
+import { createWebhooksFeature } from './features/webhooks/index.ts'
 import { noStore } from './store/hooks.ts'
-import { createWebhooksFeature } from './webhooks/index.ts'
 
 export interface FrontendDeps extends CoreSettings {
   /** Null for a shop that can't have an online store. */

@@ -3,7 +3,7 @@ import t, { type Test } from 'tap'
 import { FakeClock, flushPromises } from '../../../packages/contract/test/fake-clock.ts'
 import { createTempDirectory } from '../../../test/support/temp-directory.ts'
 import { BacklogAge, backlogTimeoutMs, backlogWaitMs, type FindOldest } from '../src/cluster/backlog-age.ts'
-import { WebhookBacklog } from '../src/webhooks/backlog.ts'
+import { WebhookBacklog } from '../src/features/webhooks/backlog.ts'
 
 const { signal } = new AbortController()
 

@@ -1,7 +1,7 @@
 import { hashWebhookUrl, type StoredWebhook, type WebhookRemoval } from '@bazaar/data-directory'
 import t from 'tap'
 import { assertShape } from '../../../test/support/assert-shape.ts'
-import { findUnsharedChanges, mergeWebhooks, type SharedWebhooks } from '../src/webhooks/merge.ts'
+import { findUnsharedChanges, mergeWebhooks, type SharedWebhooks } from '../src/features/webhooks/merge.ts'
 
 const url = 'https://erp.example/hook'
 const urlHash = hashWebhookUrl(url)

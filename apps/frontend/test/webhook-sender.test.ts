@@ -7,7 +7,7 @@ import { readLocalWebhooks, type StoredWebhook, updateLocalWebhooks } from '@baz
 import t, { type Test } from 'tap'
 import { flushPromises } from '../../../packages/contract/test/fake-clock.ts'
 import { createTempDirectory } from '../../../test/support/temp-directory.ts'
-import { WebhookSender } from '../src/webhooks/sender.ts'
+import { WebhookSender } from '../src/features/webhooks/sender.ts'
 
 const signingKey = Buffer.from('a signing key')
 const deliveryTimeoutMs = 15_000

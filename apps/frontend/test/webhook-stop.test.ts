@@ -7,8 +7,8 @@ import t, { type Test } from 'tap'
 import { FakeClock, flushPromises } from '../../../packages/contract/test/fake-clock.ts'
 import { createTempDirectory } from '../../../test/support/temp-directory.ts'
 import { waitFor } from '../../../test/support/wait.ts'
+import { WebhookDispatcher } from '../src/features/webhooks/dispatcher.ts'
 import { SharedState } from '../src/records/shared-state.ts'
-import { WebhookDispatcher } from '../src/webhooks/dispatcher.ts'
 import { FakeRecordLog } from './fixtures/store-servers.ts'
 
 const changes = [1, 2, 3].map(position => ({

@@ -11,8 +11,8 @@ import { AccessControl } from '../../src/auth/access-control.ts'
 import { watchCredentials } from '../../src/auth/credential-loader.ts'
 import { BackupTracker } from '../../src/cluster/backup-tracker.ts'
 import { LegacyStoreFiles } from '../../src/features/online-store/legacy/store-files.ts'
+import { WebhookSender } from '../../src/features/webhooks/sender.ts'
 import { watchCertificate } from '../../src/http/certificate.ts'
-import { WebhookSender } from '../../src/webhooks/sender.ts'
 
 /** The reads of a path fail while it's in this set. Unlike a change of permissions, that leaves the file untouched. */
 const unreadable = new Set<string>()

@@ -1,6 +1,6 @@
 import type { PositionMap } from '@bazaar/contract'
 import { readLocalWebhooks } from '@bazaar/data-directory'
-import type { OrderEventReader } from '../events/order-event-reader.ts'
+import type { OrderEventReader } from '../../events/order-event-reader.ts'
 import { getEventTimeMs, isSentToWebhooks } from './delivery.ts'
 
 export interface WebhookBacklogDeps {

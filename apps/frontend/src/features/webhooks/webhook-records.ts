@@ -1,6 +1,6 @@
 import { type RecordWrite, recordPaths, type StoredRecord } from '@bazaar/contract'
 import type { WebhookDefinition, WebhookProgress, WebhookRemoval } from '@bazaar/data-directory'
-import type { SharedState } from '../records/shared-state.ts'
+import type { SharedState } from '../../records/shared-state.ts'
 import type { SharedWebhooks, WebhookChange } from './merge.ts'
 
 /** The value that replaces a removed webhook's progress. The record's encrypted body is the hash of the URL. */

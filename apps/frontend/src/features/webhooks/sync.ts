@@ -1,9 +1,9 @@
 import { type Clock, CoalescedCall, recordPaths } from '@bazaar/contract'
 import { type LocalWebhooks, localFilePath, readLocalWebhooks, updateLocalWebhooks } from '@bazaar/data-directory'
-import type { SharedState } from '../records/shared-state.ts'
-import { BackgroundTask } from '../tasks/background-task.ts'
-import { watchFiles } from '../tasks/file-watch.ts'
-import { isConflict, retryOnConflict } from '../tasks/retry-on-conflict.ts'
+import type { SharedState } from '../../records/shared-state.ts'
+import { BackgroundTask } from '../../tasks/background-task.ts'
+import { watchFiles } from '../../tasks/file-watch.ts'
+import { isConflict, retryOnConflict } from '../../tasks/retry-on-conflict.ts'
 import { findUnsharedChanges, mergeWebhooks } from './merge.ts'
 import { WebhookRecords, type WebhookSnapshot } from './webhook-records.ts'
 
