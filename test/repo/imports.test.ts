@@ -59,7 +59,13 @@ const allowedImports: Record<string, readonly string[]> = {
 }
 
 const frontendRoot = 'apps/frontend/src/'
-const frontendFeatures = ['alerts', 'features/backups', 'classroom', 'features/online-store', 'features/webhooks']
+const frontendFeatures = [
+  'alerts',
+  'features/backups',
+  'features/classroom',
+  'features/online-store',
+  'features/webhooks',
+]
 
 interface SourceFile {
   /** For example, `apps/order/src/main.ts`. */

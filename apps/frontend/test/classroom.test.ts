@@ -1,6 +1,6 @@
 import t from 'tap'
-import { ClassroomDemo } from '../src/classroom/demo.ts'
-import { FaultTracker } from '../src/classroom/fault-tracker.ts'
+import { ClassroomDemo } from '../src/features/classroom/demo.ts'
+import { FaultTracker } from '../src/features/classroom/fault-tracker.ts'
 
 t.test('the projector view lists the five latest faults, newest first', async t => {
   const tracker = new FaultTracker()

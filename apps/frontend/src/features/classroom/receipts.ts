@@ -1,5 +1,5 @@
 import { createHmac, timingSafeEqual } from 'node:crypto'
-import type { OrderQueries } from '../orders/queries.ts'
+import type { OrderQueries } from '../../orders/queries.ts'
 
 const signatureLength = 22
 
