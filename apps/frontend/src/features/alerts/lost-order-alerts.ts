@@ -1,5 +1,5 @@
 import { type Alert, type LostOrdersSummary, recordPaths } from '@bazaar/contract'
-import type { RecordCache } from '../records/record-cache.ts'
+import type { RecordCache } from '../../records/record-cache.ts'
 
 /** Words what the replicas have reported about orders that the database lost. */
 export function listLostOrderAlerts(records: Pick<RecordCache, 'get'>): Alert[] {

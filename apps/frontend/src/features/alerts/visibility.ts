@@ -1,5 +1,5 @@
 import type { Alert, AlertKind } from '@bazaar/contract'
-import type { Caller } from '../auth/access-control.ts'
+import type { Caller } from '../../auth/access-control.ts'
 
 /** The permission that each kind needs. Every token has `read`. */
 const permissionByKind: Record<AlertKind, Caller['permissions'][number]> = {

@@ -1,5 +1,5 @@
 import { type Alert, dayMs, getBodyLoss, ordersPerBuyerPage, recordPaths } from '@bazaar/contract'
-import type { RecordCache } from '../records/record-cache.ts'
+import type { RecordCache } from '../../records/record-cache.ts'
 
 /** How long an alert lasts if the shop goes on by itself, and so can't tell when the seller has dealt with the loss. */
 export const lossNoticeMs = 7 * dayMs
