@@ -135,8 +135,8 @@ t.test('a relative import stays within its workspace', async t => {
   )
 })
 
-t.test("only frontend.ts and main.ts import one of the frontend's features, and only its index.ts", async t => {
-  const entryPoints = [`${frontendRoot}frontend.ts`, `${frontendRoot}main.ts`]
+t.test("only build-frontend.ts and main.ts import one of the frontend's features, and only its index.ts", async t => {
+  const entryPoints = [`${frontendRoot}build-frontend.ts`, `${frontendRoot}main.ts`]
 
   for (const feature of frontendFeatures) {
     const folder = `${frontendRoot}${feature}/`
