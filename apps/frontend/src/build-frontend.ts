@@ -1,16 +1,16 @@
 import { setMaxListeners } from 'node:events'
 import type { Service } from '@bazaar/service'
-import { buildApps } from './core/app.ts'
-import { type Core, createCore } from './core/core.ts'
-import type { Feature } from './core/feature.ts'
-import { runFrontend } from './core/lifecycle.ts'
-import type { CoreSettings } from './core/settings.ts'
 import { createAlertsFeature } from './features/alerts/index.ts'
 import { createBackupsFeature } from './features/backups/index.ts'
 import { createClassroomFeature } from './features/classroom/index.ts'
 import { createStoreFeature, type StoreOptions } from './features/online-store/index.ts'
 import { createWebhooksFeature } from './features/webhooks/index.ts'
 import { noStore } from './store/hooks.ts'
+import { buildApps } from './wiring/app.ts'
+import { type Core, createCore } from './wiring/core.ts'
+import type { Feature } from './wiring/feature.ts'
+import { runFrontend } from './wiring/lifecycle.ts'
+import type { CoreSettings } from './wiring/settings.ts'
 
 export interface FrontendDeps extends CoreSettings {
   /** Null for a shop that can't have an online store. */

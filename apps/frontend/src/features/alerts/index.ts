@@ -1,6 +1,6 @@
 import { alertKinds } from '@bazaar/contract'
-import type { Core } from '../../core/core.ts'
-import type { Feature } from '../../core/feature.ts'
+import type { Core } from '../../wiring/core.ts'
+import type { Feature } from '../../wiring/feature.ts'
 import { listLostOrderAlerts } from './lost-order-alerts.ts'
 import { listLostRecordAlerts } from './lost-record-alerts.ts'
 import { alertRoutes } from './routes.ts'

@@ -1,5 +1,5 @@
-import type { Core } from '../../core/core.ts'
-import type { Feature } from '../../core/feature.ts'
+import type { Core } from '../../wiring/core.ts'
+import type { Feature } from '../../wiring/feature.ts'
 import { BackupSystem, hasBackups } from './backup-system.ts'
 import { backupRoutes } from './routes.ts'
 import { runInBackupWorker } from './worker-process.ts'

@@ -1,5 +1,5 @@
-import type { Core } from '../../core/core.ts'
-import type { Feature } from '../../core/feature.ts'
+import type { Core } from '../../wiring/core.ts'
+import type { Feature } from '../../wiring/feature.ts'
 import { classroomRoutes } from './routes.ts'
 
 /** The pages of a lesson. `getUrl` returns the URL that students open on their phones. */

@@ -1,5 +1,5 @@
-import type { Core } from '../../../core/core.ts'
 import type { PublicApp } from '../../../http/public-app.ts'
+import type { Core } from '../../../wiring/core.ts'
 import { brandImageRoutes } from './brand-images.ts'
 import { buyerOrderRoutes, checkoutRoutes } from './checkout.ts'
 import type { StoreServices } from './deps.ts'

@@ -12,12 +12,12 @@ import {
   TestEmailResult,
 } from '@bazaar/contract'
 import Type from 'typebox'
-import type { Core } from '../../../core/core.ts'
 import { IgnoredKeyHeaders } from '../../../http/idempotency-key.ts'
 import { allowSlowWork } from '../../../http/idle-timeout.ts'
 import type { PublicApp } from '../../../http/public-app.ts'
 import { readErrors, writeErrors } from '../../../http/route-options.ts'
 import { OrderParams } from '../../../http/validation.ts'
+import type { Core } from '../../../wiring/core.ts'
 import type { StoreServices } from './deps.ts'
 
 const KindParams = Type.Object({

@@ -7,13 +7,13 @@ import {
   RefundBody,
   WithdrawalChange,
 } from '@bazaar/contract'
-import type { Core } from '../../../core/core.ts'
 import { IgnoredKeyHeaders, KeyHeaders, parseIdempotencyKey, withRetryKey } from '../../../http/idempotency-key.ts'
 import { allowSlowWork } from '../../../http/idle-timeout.ts'
 import type { PublicApp } from '../../../http/public-app.ts'
 import { writeErrors } from '../../../http/route-options.ts'
 import { OrderParams, validatePriceDecimals } from '../../../http/validation.ts'
 import { toOrderDetails } from '../../../orders/order-details.ts'
+import type { Core } from '../../../wiring/core.ts'
 import type { StoreServices } from './deps.ts'
 
 type PaymentRouteDeps = Pick<Core, 'access' | 'getPriceDecimals'> & Pick<StoreServices, 'store' | 'payments'>
