@@ -147,11 +147,11 @@ t.test("only build-frontend.ts and main.ts import one of the frontend's features
   }
 })
 
-t.test("only wiring/app.ts, a feature's index.ts, and other routes import the frontend's routes", async t => {
+t.test("only http-servers.ts, a feature's index.ts, and other routes import the frontend's routes", async t => {
   const isRoute = (path: string) => path.startsWith(frontendRoot) && /\/routes(?:\.ts$|\/)/.test(path)
 
   assertNoViolations(t, ({ path, imports }) => {
-    if (isRoute(path) || /\/(?:wiring\/app|index)\.ts$/.test(path)) return []
+    if (isRoute(path) || /\/(?:http-servers|index)\.ts$/.test(path)) return []
 
     // A deps.ts has no routes. It only declares what they need.
     return imports.filter(name => isRoute(resolveImport(path, name)) && !name.endsWith('/deps.ts'))
