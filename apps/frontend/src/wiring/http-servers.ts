@@ -35,7 +35,7 @@ import { salesRoutes } from '../orders/routes/sales.ts'
 import { bulkProductRoutes } from '../products/routes/bulk-products.ts'
 import { productHistoryRoutes } from '../products/routes/product-history.ts'
 import { productRoutes } from '../products/routes/products.ts'
-import type { Core } from './core.ts'
+import type { Core } from './create-components.ts'
 import type { Feature } from './feature.ts'
 import { catchUpForStaff } from './staff-catch-up.ts'
 

@@ -2,7 +2,7 @@ import { fetchReadIndex } from '@bazaar/client'
 import { watchForPartition } from '../cluster/partition.ts'
 import { AutomaticErasure } from '../orders/buyers/automatic-erasure.ts'
 import { consumeChangeFeed } from '../products/change-feed.ts'
-import type { Core } from './core.ts'
+import type { Core } from './create-components.ts'
 import type { Feature } from './feature.ts'
 
 /**

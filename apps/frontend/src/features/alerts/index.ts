@@ -1,5 +1,5 @@
 import { alertKinds } from '@bazaar/contract'
-import type { Core } from '../../wiring/core.ts'
+import type { Core } from '../../wiring/create-components.ts'
 import type { Feature } from '../../wiring/feature.ts'
 import { listLostOrderAlerts } from './lost-order-alerts.ts'
 import { listLostRecordAlerts } from './lost-record-alerts.ts'

@@ -1,4 +1,4 @@
-import type { Core } from '../../wiring/core.ts'
+import type { Core } from '../../wiring/create-components.ts'
 import type { Feature } from '../../wiring/feature.ts'
 import { classroomRoutes } from './routes.ts'
 

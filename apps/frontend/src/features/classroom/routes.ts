@@ -11,7 +11,7 @@ import { pageRoutes } from '../../http/pages.ts'
 import { type PublicApp, unscopedPlugin } from '../../http/public-app.ts'
 import { publicRoute } from '../../http/route-options.ts'
 import { BackgroundTask } from '../../tasks/background-task.ts'
-import type { Core } from '../../wiring/core.ts'
+import type { Core } from '../../wiring/create-components.ts'
 import { ClassroomDemo } from './demo.ts'
 import { ClassroomSigner, findMissingOrders } from './receipts.ts'
 

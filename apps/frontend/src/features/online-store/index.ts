@@ -1,6 +1,6 @@
 import { BacklogAge } from '../../cluster/backlog-age.ts'
 import type { StoreHooks } from '../../store/hooks.ts'
-import type { Core } from '../../wiring/core.ts'
+import type { Core } from '../../wiring/create-components.ts'
 import type { Feature } from '../../wiring/feature.ts'
 import { CatalogMirror } from './listings/catalog-mirror.ts'
 import { StripeCheckSchedule } from './payments/stripe-check.ts'

@@ -1,4 +1,4 @@
-import type { Core } from '../../wiring/core.ts'
+import type { Core } from '../../wiring/create-components.ts'
 import { PaymentSystem } from './checkout/payment-system.ts'
 import { verifyMailAccount } from './email/delivery/smtp.ts'
 import { EmailSystem } from './email/email-system.ts'

@@ -1,5 +1,5 @@
 import type { PublicApp } from '../../../http/public-app.ts'
-import type { Core } from '../../../wiring/core.ts'
+import type { Core } from '../../../wiring/create-components.ts'
 import { brandImageRoutes } from './brand-images.ts'
 import { buyerOrderRoutes, checkoutRoutes } from './checkout.ts'
 import type { StoreServices } from './deps.ts'

@@ -17,7 +17,7 @@ import { allowSlowWork } from '../../../http/idle-timeout.ts'
 import type { PublicApp } from '../../../http/public-app.ts'
 import { readErrors, writeErrors } from '../../../http/route-options.ts'
 import { OrderParams } from '../../../http/validation.ts'
-import type { Core } from '../../../wiring/core.ts'
+import type { Core } from '../../../wiring/create-components.ts'
 import type { StoreServices } from './deps.ts'
 
 const KindParams = Type.Object({

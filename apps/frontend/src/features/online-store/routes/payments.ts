@@ -13,7 +13,7 @@ import type { PublicApp } from '../../../http/public-app.ts'
 import { writeErrors } from '../../../http/route-options.ts'
 import { OrderParams, validatePriceDecimals } from '../../../http/validation.ts'
 import { toOrderDetails } from '../../../orders/order-details.ts'
-import type { Core } from '../../../wiring/core.ts'
+import type { Core } from '../../../wiring/create-components.ts'
 import type { StoreServices } from './deps.ts'
 
 type PaymentRouteDeps = Pick<Core, 'access' | 'getPriceDecimals'> & Pick<StoreServices, 'store' | 'payments'>

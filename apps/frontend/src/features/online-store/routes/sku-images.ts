@@ -1,7 +1,7 @@
 import { BazaarError, createUnknownProductError, dataEnvelope, maxImageBytes, SkuImageResult } from '@bazaar/contract'
 import type { PublicApp } from '../../../http/public-app.ts'
 import { readErrors, skipValidation, writeErrors } from '../../../http/route-options.ts'
-import type { Core } from '../../../wiring/core.ts'
+import type { Core } from '../../../wiring/create-components.ts'
 import type { StoreServices } from './deps.ts'
 import { sendImage } from './image-response.ts'
 import { acceptRawBodies } from './raw-body.ts'

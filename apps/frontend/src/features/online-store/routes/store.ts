@@ -3,7 +3,7 @@ import { allowSlowWork } from '../../../http/idle-timeout.ts'
 import type { PublicApp } from '../../../http/public-app.ts'
 import { readErrors, writeErrors } from '../../../http/route-options.ts'
 import { requireLaunchTime, validatePrice } from '../../../http/validation.ts'
-import type { Core } from '../../../wiring/core.ts'
+import type { Core } from '../../../wiring/create-components.ts'
 import type { OnlineStore } from '../settings/online-store.ts'
 import type { StoreServices } from './deps.ts'
 
