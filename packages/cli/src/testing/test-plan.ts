@@ -24,8 +24,8 @@ export interface TestPlan {
   serial: string[]
 }
 
-/** Unit tests are directly in a package's `test/`. Others are in `integration/`, or in the top-level `test/`. */
-const unitTestPattern = /^(apps|packages)\/[^/]+\/test\/[^/]+$/
+/** A package's `test/` has its unit tests, at any depth. Others are in an `integration/`, or in the top-level `test/`. */
+const unitTestPattern = /^(apps|packages)\/[^/]+\/test\/(?!(.+\/)?integration\/)/
 
 /** The tests that the quick tier has besides the unit tests. None of them may need another program, or skip a test. */
 const quickFiles = [
