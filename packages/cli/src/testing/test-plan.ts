@@ -30,9 +30,9 @@ const unitTestPattern = /^(apps|packages)\/[^/]+\/test\/(?!(.+\/)?integration\/)
 /** The tests that the quick tier has besides the unit tests. None of them may need another program, or skip a test. */
 const quickFiles = [
   'apps/frontend/test/integration/main.test.ts',
-  'apps/frontend/test/integration/store-records.test.ts',
-  'apps/frontend/test/integration/store-settings.test.ts',
-  'apps/frontend/test/integration/storefront-pages.test.ts',
+  'apps/frontend/test/features/online-store/integration/store-records.test.ts',
+  'apps/frontend/test/features/online-store/integration/store-settings.test.ts',
+  'apps/frontend/test/features/online-store/integration/storefront-pages.test.ts',
   'apps/frontend/test/integration/web-routes.test.ts',
   'packages/backup/test/integration/s3-failures.test.ts',
   'packages/cli/test/integration/command-line.test.ts',

@@ -1,0 +1,329 @@
+import { type Alert, emailKinds } from '@bazaar/contract'
+import t from 'tap'
+import { assertShape } from '../../../../../../test/support/assert-shape.ts'
+import { toMailOptions } from '../../../../src/features/online-store/email/delivery/envelope.ts'
+import {
+  digestIntervalMs,
+  findDueAlerts,
+  markAlertsSent,
+  observeAlerts,
+} from '../../../../src/features/online-store/email/outbox/alert-notices.ts'
+import {
+  type BuyerEmailInput,
+  createBuyerEmail,
+} from '../../../../src/features/online-store/email/templates/buyer-emails.ts'
+import {
+  EmailComposer,
+  type EmailComposerDeps,
+} from '../../../../src/features/online-store/email/templates/composer.ts'
+import { type EmailBrand, renderEmail } from '../../../../src/features/online-store/email/templates/layout.ts'
+import {
+  createSampleBuyer,
+  createSampleOrder,
+} from '../../../../src/features/online-store/email/templates/sample-order.ts'
+import { defaultSettings, newStoreSettings } from '../../../../src/features/online-store/storage/stored-settings.ts'
+
+const now = Date.parse('2027-03-15T23:30Z')
+const order = createSampleOrder('confirmation', defaultSettings, 'EUR', now)
+
+function render(overrides: Partial<BuyerEmailInput>, brand: Partial<EmailBrand> = {}) {
+  const input: BuyerEmailInput = {
+    kind: 'confirmation',
+    order,
+    record: createSampleBuyer('en'),
+    settings: defaultSettings,
+    currency: 'EUR',
+    timeZone: 'Europe/Berlin',
+    getImagePath: () => 'picture',
+    needsShipping: () => true,
+    ...overrides,
+  }
+  return renderEmail(createBuyerEmail(input), { ...input.settings, logo: null, ...brand })
+}
+
+t.test("buyers' and sellers' text stays text in every email", async t => {
+  const text = '"><script>x</script>\r\nBcc: eve@example.org'
+  const address = { line1: text, line2: text, postal_code: text, city: text, state: text, country: text }
+  const record = {
+    buyer: { name: text, email: null, phone: null, address },
+    language: 'en',
+    withdrawalName: text,
+    orderUrl: `https://example.org/?${text}`,
+  }
+  const method = { title: text, text, countries: [], price: 1 }
+  const settings = { ...defaultSettings, name: text, pages: [{ title: text, text }], delivery: [method] }
+  const hostileOrder = {
+    ...order,
+    lines: [{ name: text, quantity: 1, price: 1, returned: 0 }],
+    extras: [{ title: text, price: 1 }],
+    tracking: { carrier: text, code: text },
+    payment: { ...order.payment, delivery: { title: text, isPickup: false } },
+  }
+
+  for (const kind of emailKinds) {
+    const content = render({ kind, order: hostileOrder, record, settings, messageText: text })
+    t.notMatch(content.html, '<script', kind)
+    t.match(content.text, '<script>', kind)
+
+    const envelope = {
+      id: 'cs_secret',
+      to: { name: text, address: 'kim@example.org' },
+      content: { ...content, subject: text },
+    }
+    const { from, replyTo, to, subject, messageId } = toMailOptions(
+      envelope,
+      { host: '', from: 'a@example.org' },
+      settings,
+    )
+    t.notMatch(JSON.stringify([from, replyTo, to, subject, messageId]), /\\[rn]|cs_secret/)
+  }
+
+  t.notMatch(render({ record: { ...record, orderUrl: 'javascript:x' } }).html, 'href')
+})
+
+t.test("dates are in the shop's time zone and the buyer's language, and a test order says so", async t => {
+  t.match(render({}).text, 'placed on March 16, 2027')
+
+  for (const kind of emailKinds) {
+    const testOrder = { ...order, payment: { ...order.payment, isTest: true } }
+    const email = render({ kind, order: testOrder, record: createSampleBuyer('de') })
+    assertShape(
+      t,
+      email,
+      { subject: /^\[Test\] (Ihre?|Eine Nachricht) /, text: /Testbestellung/, html: /Testbestellung/ },
+      kind,
+    )
+  }
+})
+
+t.test('tax that Stripe adds to the price is a line of its own, and replaces the note on VAT', async t => {
+  const taxed = { ...order, extras: [{ title: 'Tax', price: 2 }], payment: { ...order.payment, amount: 27, tax: 2 } }
+
+  t.match(render({ order: taxed }).text, 'Tax: €2.00\nTotal: €27.00')
+  t.notMatch(render({ order: taxed }).text, 'VAT')
+  t.match(render({ kind: 'received', settings: { ...defaultSettings, stripeTax: 'exclusive' } }).text, 'Plus the tax')
+})
+
+const smallBusiness = { ...defaultSettings, taxNote: 'small-business-de' } as const
+
+t.test('without tax from Stripe, the tax wording follows the settings', async t => {
+  t.match(render({}).text, 'Prices include VAT.')
+  t.match(render({ settings: { ...defaultSettings, hasVAT: false } }).text, 'No VAT is charged.')
+  t.match(render({ settings: smallBusiness }).text, '§ 19 UStG')
+  t.match(render({ settings: { ...defaultSettings, taxNote: 'custom', taxText: '<GST>' } }).html, '&#60;GST&#62;')
+  t.notMatch(render({ settings: { ...defaultSettings, taxNote: 'none' } }).text, 'VAT')
+})
+
+t.test('tax that Stripe found in the price is named, whatever the settings say', async t => {
+  const withIncludedTax = { ...order, payment: { ...order.payment, amount: 25, tax: 4 } }
+  t.match(render({ settings: smallBusiness, order: withIncludedTax }).text, 'Includes €4.00 tax.')
+
+  const inclusive = { ...defaultSettings, stripeTax: 'inclusive' } as const
+  const custom = { ...inclusive, taxNote: 'custom', taxText: 'VAT ID ES1.' } as const
+  t.match(render({ settings: custom, order: withIncludedTax }).text, 'Includes €4.00 tax. VAT ID ES1.')
+  t.notMatch(render({ settings: inclusive }).text, 'VAT', 'Stripe Tax found none')
+})
+
+t.test('a new dollar store mentions neither VAT nor withdrawal, and says USD to a Canadian', async t => {
+  const address = { line1: '1 Main St', line2: null, postal_code: null, city: null, state: null }
+  const renderFor = (country: string, settings = newStoreSettings) => {
+    const buyer = { name: 'Kim', email: null, phone: null, address: { ...address, country } }
+    const record = { ...createSampleBuyer('en'), buyer, orderUrl: 'https://example.org/order?paid=cs_1' }
+    return render({ settings, currency: 'USD', record }).text
+  }
+
+  t.notMatch(renderFor('US'), /VAT|withdraw|USD/i)
+  t.match(renderFor('US'), /Total: \$\d/)
+  t.match(renderFor('CA'), /Total: USD\s\d/)
+
+  const shipsToFrance = { ...newStoreSettings, delivery: [{ title: 'Post', countries: ['FR'], price: 9 }] }
+  t.match(renderFor('FR', shipsToFrance), /Right of withdrawal.*#withdraw/is)
+  t.notMatch(renderFor('FR', shipsToFrance), 'VAT')
+  t.match(renderFor('US', defaultSettings), /Prices include VAT.*Right of withdrawal.*#withdraw/is, 'an older store')
+})
+
+t.test('a French email has a no-break space before every colon', async t => {
+  const record = createSampleBuyer('fr')
+
+  for (const kind of emailKinds) t.notMatch(render({ kind, record }).text, /[^\u00a0]:\s/, kind)
+  t.match(render({ record }).text, 'Total\u00a0: 25,00\u00a0€')
+})
+
+t.test("the titles that the admin suggests are in the buyer's language, and the seller's own stay", async t => {
+  const pages = ['Impressum', 'Our story', 'Terms', 'AGB'].map(title => ({ title, text: 'Text' }))
+  const settings = { ...defaultSettings, pages, delivery: [{ title: 'Local pickup', countries: [], price: 0 }] }
+  const pickup = createSampleOrder('pickup', settings, 'EUR', now)
+  const { text } = render({ order: pickup, settings, record: createSampleBuyer('es') })
+
+  t.notMatch(text, /Local pickup|Impressum/)
+  t.match(text, 'Recogida en persona: 0,00')
+  t.match(text, /Aviso legal: \S+policies\/impressum\nOur story: .*\nTerms: .*\nAGB: /)
+})
+
+t.test("the withdrawal link leads to the storefront, even if the order's page is on another website", async t => {
+  const record = { ...createSampleBuyer('en'), orderUrl: 'https://band.example/thanks?paid=cs_1' }
+  const { text } = render({ record, shopUrl: 'https://shop.example/merch/' })
+
+  t.match(text, 'Withdraw from contract: https://shop.example/merch/order?paid=cs_1#withdraw')
+})
+
+t.test("an email has the store's readable accent and header image, and links to its policy pages", async t => {
+  const createHeader = (size: number) => ({ contentType: 'image/jpeg', bytes: Buffer.alloc(size) })
+  const settings = { ...defaultSettings, pages: [{ title: 'Legal notice', text: 'Example Band' }] }
+  const record = { ...createSampleBuyer('en'), orderUrl: 'https://example.org/merch/order?paid=cs_1' }
+
+  const email = render({ settings, record }, { accentColor: '#ffff00', header: createHeader(1000) })
+  assertShape(t, email, { html: /src="cid:header"/, images: [{ cid: 'header' }] })
+  t.match(email.html, /background: #6\w6\w00; color: #fff/)
+  t.match(email.text, 'Legal notice: https://example.org/merch/policies/legal-notice\n')
+
+  const withHugeHeader = render({}, { header: createHeader(2_000_000) })
+  t.strictSame([withHugeHeader.images, withHugeHeader.html.includes('cid:')], [[], false])
+})
+
+t.test('an email begins with the logo and the name as Branding says, on a dark backing in a dark store', async t => {
+  const png = { contentType: 'image/png', bytes: Buffer.alloc(10) }
+  const readMasthead = async (showsName: boolean, appearance: EmailBrand['appearance'], logo: EmailBrand['logo']) => {
+    const composer = new EmailComposer({
+      account: { settings: { ...defaultSettings, name: 'Kiln "K"', showsName, appearance } },
+      brandImages: { read: async () => logo },
+      publicUrl: {},
+    } as unknown as EmailComposerDeps)
+    const { html } = await composer.composeTest()
+    const masthead = html.split('\n').find(line => line.includes('Kiln')) ?? ''
+
+    return {
+      alt: /alt="(.*?)"/.exec(masthead)?.[1],
+      text: masthead.replaceAll(/<.*?>/g, '').trim(),
+      backing: /background: (#\w+)/.exec(masthead)?.[1],
+    }
+  }
+  const name = 'Kiln &#34;K&#34;'
+
+  t.strictSame(await readMasthead(true, 'light', png), { alt: '', text: name, backing: undefined })
+  t.strictSame(await readMasthead(false, 'auto', png), { alt: name, text: '', backing: undefined })
+  t.strictSame(await readMasthead(true, 'dark', png), { alt: '', text: name, backing: '#131516' })
+  t.strictSame(await readMasthead(false, 'dark', png), { alt: name, text: '', backing: '#131516' })
+  t.strictSame(await readMasthead(false, 'dark', null), { alt: undefined, text: name, backing: undefined })
+})
+
+t.test("an email ends with the store's name, because a logo on its own may be white", async t => {
+  const logo = { contentType: 'image/png', bytes: Buffer.alloc(10) }
+  const { html } = render({}, { name: 'Kiln', logo, showsName: false, appearance: 'auto' })
+
+  t.strictSame(html.match(/>Kiln<\w*/g), ['>Kiln<br'])
+})
+
+t.test('each paragraph of a message or a policy runs in the direction of its own language', async t => {
+  const text = 'Hello Ann,\r\n\nمرحبا!\nשלום!'
+  const expected = ['Hello Ann,', '<br>', 'مرحبا!', 'שלום!'].map(html => `<div dir="auto">${html}</div>`).join('\n')
+
+  t.match(render({ kind: 'message', messageText: text }).html, expected)
+  t.match(render({ settings: { ...defaultSettings, pages: [{ title: 'Terms', text }] } }).html, expected)
+})
+
+t.test("the tracking link has the destination if the carrier needs it, like the order page's", async t => {
+  const shipped = { ...order, tracking: { carrier: 'PostNL', code: '3SABCD1234567' } }
+  t.match(render({ kind: 'shipped', order: shipped }).text, '3SABCD1234567-DE-10115')
+})
+
+t.test('a cancellation email promises a refund only for a pending debit or a pending refund', async t => {
+  const debit = { ...order, payment: { ...order.payment, status: 'processing' as const } }
+
+  t.match(render({ kind: 'canceled' }).text, /We canceled order #1001.*T-Shirt/s)
+  t.notMatch(render({ kind: 'canceled' }).text, 'refund')
+  t.match(render({ kind: 'canceled', order: debit }).text, 'we’ll refund it')
+
+  const refunding = { ...order, payment: { ...order.payment, pendingRefunds: 12 } }
+  t.match(render({ kind: 'canceled', order: refunding }).text, 'A refund of €12.00 is being processed.')
+})
+
+t.test("a partial refund's email lists all returns so far, without prices", async t => {
+  const lines = [...order.lines, { name: 'LP', title: 'Limestone', quantity: 3, returned: 2, price: 20 }]
+  const { text } = render({ kind: 'refunded', refund: { amount: 5, total: 5 }, order: { ...order, lines } })
+
+  t.match(text, /Items returned or removed so far\W+Limestone\W+Qty 2/i)
+  t.notMatch(text, 'T-Shirt')
+  t.strictSame(text.match(/€[\d.]+/g), ['€5.00'])
+  t.notMatch(render({ kind: 'refunded' }).text, /so far/i, 'nothing was returned')
+})
+
+t.test("a canceled order's refund email names all of its items", async t => {
+  const lines = [
+    { name: 'MUG', title: 'Mug', quantity: 1, returned: 0, price: 30 },
+    { name: 'LP', title: 'Limestone', quantity: 3, returned: 2, price: 20 },
+  ]
+  const { text } = render({ kind: 'refunded', order: { ...order, lines, state: 'cancelled' } })
+
+  t.match(text, /The order is canceled\.\W+Order summary\W+Mug\W+Qty 1\W+30\.00\W+Limestone\W+Qty 3\W+60\.00/)
+  t.notMatch(text, /so far/i)
+})
+
+t.test('only the list of what is in the package leaves out an item that needs no shipping', async t => {
+  const lines = [...order.lines, { name: 'SEAT', title: 'Workshop seat', quantity: 1, returned: 0, price: 65 }]
+  const input = { order: { ...order, lines }, needsShipping: (sku: string) => sku !== 'SEAT' }
+
+  t.match(render({ ...input, kind: 'shipped' }).text, /Items shipped\W+T-Shirt/)
+  t.notMatch(render({ ...input, kind: 'shipped' }).text, 'Workshop seat')
+  t.match(render({ ...input, kind: 'confirmation' }).text, 'Workshop seat')
+})
+
+t.test("the seller's digest neither lists nor counts canceled orders", async t => {
+  const composer = new EmailComposer({
+    account: { settings: defaultSettings, currency: 'EUR' },
+    orders: {
+      findWithPayment: async (number: number) => ({ ...order, number, state: number % 2 ? 'placed' : 'cancelled' }),
+    },
+    brandImages: { read: async () => null },
+    publicUrl: {},
+  } as unknown as EmailComposerDeps)
+  const digest = await composer.composeNewOrders(Array.from({ length: 120 }, (_, index) => index + 1))
+
+  assertShape(t, digest, { subject: '60 new orders', text: /#1 .*#3 .*And 10 more/s })
+  t.notMatch(digest?.text, '#2 ')
+  t.equal(await composer.composeNewOrders([2]), null)
+})
+
+t.test('a new kind of alert is due at once, more of one kind wait, and none is repeated', async t => {
+  const createAlert = (kind: Alert['kind'], order: number): Alert => ({ kind, order, since: '', message: '' })
+  const [first, second, dispute] = [
+    createAlert('withdrawal', 1),
+    createAlert('withdrawal', 2),
+    createAlert('dispute', 3),
+  ]
+  const notices = markAlertsSent({ known: {}, sentAt: {} }, [first], now)
+  const later = now + digestIntervalMs
+
+  t.strictSame(findDueAlerts(notices, [first, second, dispute], now + 1), [dispute])
+  t.strictSame(findDueAlerts(notices, [first, second], later), [second])
+
+  const gone = observeAlerts(notices, [], now)
+  t.strictSame(findDueAlerts(observeAlerts(gone, [first], later), [first], later), [], 'it only flickered')
+
+  const tomorrow = now + 86_400_000
+  t.strictSame(findDueAlerts(observeAlerts(gone, [first], tomorrow), [first], tomorrow), [first], 'it came back')
+})
+
+t.test('a lasting alert is repeated every week if it endangers data', async t => {
+  const weekMs = 7 * 86_400_000
+  const alerts = (['backup-failed', 'dispute'] as const).map(kind => ({ kind, since: '', message: '' }))
+  const notices = markAlertsSent({ known: {}, sentAt: {} }, alerts, now)
+  t.strictSame(findDueAlerts(notices, alerts, now + weekMs - 1), [])
+  t.strictSame(findDueAlerts(notices, alerts, now - weekMs), [alerts[0]], 'the clock was set back')
+
+  const due = findDueAlerts(notices, alerts, now + weekMs)
+  const reminded = markAlertsSent(notices, due, now + weekMs)
+  t.strictSame(due, [alerts[0]])
+  t.strictSame(findDueAlerts(reminded, alerts, now + 2 * weekMs - 1), [])
+  t.strictSame(findDueAlerts(reminded, alerts, now + 2 * weekMs), due)
+})
+
+t.test("new alerts of the same kind don't put off the reminder of a lasting one", async t => {
+  const sixDaysMs = 6 * 86_400_000
+  const lasting = { kind: 'backup-failed', subject: 'bucket', since: '', message: '' } as const
+  const alerts = [lasting, { ...lasting, subject: 'disk' }]
+  const notices = markAlertsSent({ known: {}, sentAt: {} }, [lasting], now)
+
+  t.strictSame(findDueAlerts(notices, alerts, now + 1), [])
+  t.strictSame(findDueAlerts(notices, alerts, now + sixDaysMs), alerts)
+})

@@ -1,0 +1,173 @@
+import { recordPaths, systemClock } from '@bazaar/contract'
+import t, { type Test } from 'tap'
+import { createPng } from '../../../../../../test/support/images.ts'
+import { createTempDirectory } from '../../../../../../test/support/temp-directory.ts'
+import {
+  ImageMaintenance,
+  type ImageUse,
+  unusedImageGraceMs,
+} from '../../../../src/features/online-store/images/image-maintenance.ts'
+import { getImagePath, getSkuImageId } from '../../../../src/features/online-store/images/image-records.ts'
+import { ProductImages } from '../../../../src/features/online-store/images/product-images.ts'
+import { FakeRecordLog, startStoreServer } from '../../../fixtures/store-servers.ts'
+
+const png = createPng(800, 400)
+const thumbnail = createPng(600, 300)
+const dataDirectories = [createTempDirectory(), createTempDirectory()] as const
+
+async function setUp(t: Test) {
+  const log = new FakeRecordLog()
+  const noFiles = { files: null, currentFiles: null, requireFinished: async () => {} }
+
+  // Neither server has the leader, so only the test runs the maintenance.
+  const start = async (dataDirectory: string) => {
+    const { shared } = await startStoreServer(t, log, { stripeUrl: 'http://127.0.0.1:1', number: 2, dataDirectory })
+    return { records: shared.records, images: new ProductImages(shared.records, noFiles) }
+  }
+  const [{ records, images }, other] = await Promise.all([start(dataDirectories[0]), start(dataDirectories[1])])
+
+  const listings: ImageUse[] = []
+  let time = 0
+  const maintenance = new ImageMaintenance({
+    isClockTrusted: () => true,
+    records,
+    images,
+    listings: { listSaved: () => listings },
+    clock: systemClock,
+    wallClock: () => time,
+  })
+
+  const sweepAfter = (elapsedMs: number) => {
+    time += elapsedMs
+    return maintenance.sweep()
+  }
+
+  return {
+    log,
+    records,
+    images,
+    otherImages: other.images,
+    refreshOther: () => other.records.refresh(),
+    listings,
+    maintenance,
+    sweepAfter,
+  }
+}
+
+t.test('a shop without images writes nothing, so it can still be rolled back', async t => {
+  const { log, maintenance, images } = await setUp(t)
+
+  await maintenance.measure()
+  await maintenance.sweep()
+  await images.removeSkuImage('LP')
+  t.equal(log.entries.length, 0)
+})
+
+t.test('an image is deleted a grace period after the last listing stopped using it', async t => {
+  const { log, images, listings, sweepAfter } = await setUp(t)
+  const { id } = await images.add(png)
+  await images.setThumbnail(id, thumbnail)
+  await sweepAfter(0)
+
+  listings.push({ images: [], variants: [{ name: 'A', image: id }] }, { images: [id], variants: [] })
+  for (const user of ['two listings', 'a variant']) {
+    await sweepAfter(unusedImageGraceMs)
+    await sweepAfter(unusedImageGraceMs)
+    t.ok(images.describe(id), `it stays for ${user}`)
+    listings.pop()
+  }
+
+  await sweepAfter(0)
+  await sweepAfter(unusedImageGraceMs - 1)
+  t.ok(images.describe(id))
+
+  await sweepAfter(1)
+  t.strictSame([...log.records.keys()], [])
+  await t.rejects(images.retain([id]), { reason: 'INVALID', message: /upload it again/ })
+})
+
+for (const action of ['uploads', 'saves'] as const) {
+  t.test(`an image stays if an editor on another server ${action} it while it's being deleted`, async t => {
+    const { log, images, otherImages, refreshOther, sweepAfter } = await setUp(t)
+    const { id } = await images.add(png)
+    await sweepAfter(0)
+    await refreshOther()
+
+    log.beforeNextWrite = async () =>
+      void (await (action === 'uploads' ? otherImages.add(png) : otherImages.retain([id])))
+    await sweepAfter(unusedImageGraceMs)
+    await sweepAfter(0)
+
+    t.equal(log.rejectedCount, 1)
+    t.strictSame((await images.read(id))?.bytes, png)
+  })
+}
+
+t.test("a SKU's own image stays until a saved listing has the SKU but not the image", async t => {
+  const { images, listings, sweepAfter } = await setUp(t)
+  const skus = ['UNSAVED', 'KEPT', 'DROPPED']
+  for (const sku of skus) await images.writeSkuImage(sku, png)
+  listings.push({ images: [getSkuImageId('KEPT')], variants: [{ name: 'KEPT' }, { name: 'DROPPED' }] })
+
+  await sweepAfter(0)
+  await sweepAfter(unusedImageGraceMs)
+  t.strictSame(
+    skus.filter(sku => images.findLegacy(sku)),
+    ['UNSAVED', 'KEPT'],
+  )
+})
+
+t.test("an older release's images are measured, and a damaged one is still served", async t => {
+  const { log, records, images, maintenance } = await setUp(t)
+  const damaged = Buffer.from('ffd8ff01', 'hex')
+  await records.write([
+    { path: getImagePath(getSkuImageId('LP')), body: png },
+    { path: getImagePath(getSkuImageId('CD')), body: damaged },
+  ])
+
+  await maintenance.measure()
+  await maintenance.measure()
+  t.hasStrict(images.findLegacy('LP'), { width: 800, height: 400, thumbnailUrl: null })
+  t.strictSame((await images.read(getSkuImageId('CD')))?.bytes, damaged)
+  t.equal(log.entries.length, 2, 'each is measured once')
+})
+
+t.test("a replaced image never gets the old image's thumbnail", async t => {
+  const { log, images, otherImages } = await setUp(t)
+  const id = getSkuImageId('LP')
+  await images.writeSkuImage('LP', png)
+  const oldVersion = images.getImageVersion(id)
+  await images.setThumbnail(id, thumbnail, oldVersion)
+
+  log.beforeNextWrite = () => otherImages.writeSkuImage('LP', createPng(900, 900))
+  await t.rejects(images.setThumbnail(id, thumbnail, oldVersion), { reason: 'CHANGED' })
+  t.notOk(log.records.has(recordPaths.imageThumbnails + id))
+})
+
+t.test('an image that was marked while the clock was ahead gets a new grace period', async t => {
+  const { images, sweepAfter } = await setUp(t)
+  const { id } = await images.add(png)
+  await sweepAfter(100 * unusedImageGraceMs)
+  await sweepAfter(-100 * unusedImageGraceMs)
+  t.ok(images.describe(id))
+
+  await sweepAfter(unusedImageGraceMs)
+  t.notOk(images.describe(id))
+})
+
+t.test('more images than one log entry covers are all measured, marked and deleted', async t => {
+  const { log, records, listings, maintenance, sweepAfter } = await setUp(t)
+  const names = Array.from({ length: 51 }, (_, index) => `LP-${index}`)
+  await records.write(names.map(name => ({ path: getImagePath(getSkuImageId(name)), body: png })))
+  listings.push({ images: [], variants: names.map(name => ({ name })) })
+
+  await maintenance.measure()
+  await sweepAfter(0)
+  t.strictSame(
+    log.entries.slice(1).map(writes => writes.length),
+    [50, 1, 50, 1],
+  )
+
+  await sweepAfter(unusedImageGraceMs)
+  t.strictSame([...log.records.keys()], [])
+})

@@ -1,0 +1,160 @@
+import { type BuyerEntry, type LogEntry, maxNumbersPerQuery, systemClock } from '@bazaar/contract'
+import { parseSearch } from '@bazaar/contract/api/order-search'
+import { toSearchText } from '@bazaar/contract/api/search-text'
+import t from 'tap'
+import { parcelBuyers, parcelSearches } from '../../../../test/support/store/parcel-searches.ts'
+import { correctBuyer, eraseBuyer } from '../../src/orders/buyers/buyer-entry.ts'
+import { OrderSearch } from '../../src/orders/buyers/order-search.ts'
+import { maxSearchableOrders, SearchIndex } from '../../src/orders/buyers/search-index.ts'
+
+function order(number: number, name: string, fields = {}): LogEntry {
+  return { type: 'order', number, lines: [{ name, quantity: 1 }], ...fields } as unknown as LogEntry
+}
+
+t.test('case, accents and letters without an accented form are ignored both ways', async t => {
+  const pairs = [
+    ['Weiß', 'WEISS'],
+    ['Søren', 'soren'],
+    ['Søren', 'soeren'],
+    ['Łódź', 'lodz'],
+    ['Müller', 'Mueller'],
+    ['Müller', 'muller'],
+    ['Mu\u0308ller', 'mueller'],
+    ['Yılmaz', 'YILMAZ'],
+    ['İzmir', 'izmir'],
+    ['O’Brien', "o'brien"],
+    ['12” single', '12" single'],
+    ['2025–26', '2025-26'],
+    ['ΟΔΥΣΣΕΑΣ', 'οδυσσέας'],
+  ] as const
+
+  const finds = (text: string, search: string) => parseSearch(search).every(({ isIn }) => isIn(toSearchText([text])))
+  for (const [a, b] of pairs) t.ok(finds(a, b) && finds(b, a), `${a} and ${b}`)
+  t.notOk(finds('Anna', 'a.*a'), 'a search is no pattern')
+})
+
+t.test('an order must match every word, in any of its fields', async t => {
+  const index = new SearchIndex()
+  const find = (search: string) => index.find(parseSearch(search))
+  const setTitle = (title: string) => index.apply({ type: 'product', name: 'TS-M', title } as LogEntry)
+
+  setTitle('Tour Shirt')
+  index.apply(order(1, 'TS-M', { reference: 'WEB-8812', data: { note: 'ring twice' } }))
+  index.apply(order(1, 'TS-M', { reference: 'WEB-8812', dataAt: 2 }))
+  index.apply(order(2, 'LP', { tracking: { code: '00340434161094042557' }, customer: 'store store-8a42' }))
+  index.apply(order(3, 'TS-M', { reference: 'box 2' }))
+
+  const buyers: [number, BuyerEntry][] = [
+    [1, { buyer: { name: 'Anna Adler', email: 'anna3@example.org' } }],
+    [2, { buyer: { name: 'Anna Berg' }, note: 'gift' }],
+  ]
+  index.setBuyers(0, 1, new Map(buyers))
+
+  const expected = {
+    anna: [1, 2],
+    'Adler, Anna': [1],
+    'anna shirt': [1],
+    'ts-m': [1, 3],
+    'gift berg': [2],
+    twice: [1],
+    '8812': [1],
+    '2': [2, 3],
+    '#2': [2],
+    '3': [3],
+    '161': [],
+    '94042557': [2],
+    '8a42': [],
+  }
+  for (const [search, numbers] of Object.entries(expected)) t.strictSame(find(search), numbers, search)
+
+  setTitle('Hoodie')
+  t.strictSame([find('shirt'), find('hoodie')], [[1, 3], []], 'orders keep the title under which they were placed')
+})
+
+t.test('a returned parcel is found by its street or phone number', async t => {
+  const index = new SearchIndex()
+  const find = (search: string) => index.find(parseSearch(search))
+  const entries = new Map<number, BuyerEntry>(parcelBuyers.map((buyer, position) => [position + 1, { buyer }]))
+  for (const number of entries.keys()) index.apply(order(number, 'MUG'))
+  index.setBuyers(0, 1, entries)
+
+  for (const [search, numbers] of parcelSearches) t.strictSame(find(search), numbers, search)
+
+  index.setBuyers(0, 2, entries.set(1, eraseBuyer(entries.get(1) as BuyerEntry, { at: '', by: null })))
+  t.strictSame([find('Königstraße 12'), find('030 1234567')], [[], []], 'an erased buyer is not found')
+
+  const change = { address: { line1: 'Lindenweg 4' } }
+  index.setBuyers(0, 3, entries.set(2, correctBuyer(entries.get(2) as BuyerEntry, change, { at: '', by: null })))
+  t.strictSame([find('marx'), find('lindenweg')], [[], [2]], 'a corrected address is found only by its new street')
+})
+
+t.test('the index keeps only the newest orders, and finds older ones by number', async t => {
+  const index = new SearchIndex()
+  const lastNumber = maxSearchableOrders + 1000
+  for (let number = 1; number <= lastNumber; number += 100) index.apply(order(number, 'LP'))
+  index.apply(order(1, 'LP'))
+
+  const [oldest = 0] = index.find(parseSearch('lp'))
+  t.equal(oldest, 901, 'whole pages of 100 are dropped, and one more than the limit stays')
+  t.strictSame(index.find(parseSearch('#1')), [1])
+})
+
+/**
+ * Searches `count` orders that all match. The leader keeps those that pass `isListed`, at most `pageSize` at a time.
+ */
+function createSearch(count: number, isListed = (_number: number) => true, pageSize = Number.POSITIVE_INFINITY) {
+  const entries = Array.from({ length: count }, (_, offset) => order(offset + 1, 'LP', { index: offset + 1 }))
+  const querySizes: number[] = []
+  async function execute({ numbers, limit }) {
+    querySizes.push(numbers.length)
+    const listed = numbers.filter(isListed)
+    const orders = listed.slice(0, Math.min(limit, pageSize))
+    return { orders, next: orders.length < listed.length ? orders.at(-1) : null }
+  }
+
+  const search = new OrderSearch({
+    records: { index: count, subscribe() {}, list: () => [] },
+    pages: { refresh() {} },
+    log: { readEntriesAfter: () => [entries.slice(0, 1), entries.slice(1)] },
+    queries: { execute },
+    clock: systemClock,
+  })
+  return { find: (query: object) => search.find('lp', query), querySizes }
+}
+
+t.test('search results come in pages, the newest first unless the query has `after`', async t => {
+  const { find } = createSearch(5)
+
+  t.strictSame(await find({ limit: 2 }), { orders: [5, 4], next: 4 })
+  t.strictSame(await find({ limit: 2, before: 4 }), { orders: [3, 2], next: 2 })
+  t.strictSame(await find({ limit: 2, before: 3 }), { orders: [2, 1], next: null })
+  t.strictSame(await find({ limit: 2, after: 1 }), { orders: [2, 3], next: 3 })
+  t.strictSame(await createSearch(5, undefined, 1).find({ limit: 2 }), { orders: [5], next: 5 }, 'large orders')
+})
+
+t.test('a page of search results is filled from more matches than one query takes', async t => {
+  const count = maxNumbersPerQuery + 2
+  const { find, querySizes } = createSearch(count, number => number <= 2 || number === count)
+
+  t.strictSame(await find({ limit: 2 }), { orders: [count, 2], next: 2 })
+  t.strictSame(querySizes, [maxNumbersPerQuery, 2])
+  t.strictSame(await find({ limit: 1 }), { orders: [count], next: 3 }, 'the next page skips what was filtered out')
+})
+
+t.test('a page of search results is filled even if every order in a full index has to be checked', async t => {
+  // Indexing this many orders would take too long.
+  const matches = Array.from({ length: maxSearchableOrders }, (_, offset) => offset + 1)
+  t.capture(SearchIndex.prototype, 'find', () => matches)
+  const { find } = createSearch(2, number => number === 1 || number === maxSearchableOrders)
+
+  t.strictSame(await find({ limit: 2 }), { orders: [maxSearchableOrders, 1], next: null })
+})
+
+t.test('at most 64 searches run at once', async t => {
+  const { find } = createSearch(2)
+  const running = Promise.all(Array.from({ length: 64 }, () => find({ limit: 1 })))
+  await t.rejects(find({ limit: 1 }), { reason: 'OVERLOADED' })
+
+  await running
+  t.strictSame(await find({ limit: 1 }), { orders: [2], next: 2 })
+})

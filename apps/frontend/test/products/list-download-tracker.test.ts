@@ -1,0 +1,81 @@
+import { EventEmitter } from 'node:events'
+import type { ServerResponse } from 'node:http'
+import tap from 'tap'
+import { ListDownloadTracker } from '../../src/products/list-download-tracker.ts'
+
+class FakeResponse extends EventEmitter {
+  closed = false
+
+  destroy(): void {
+    if (this.closed) return
+    this.closed = true
+    this.emit('close')
+  }
+}
+
+const createResponse = () => new FakeResponse() as unknown as ServerResponse
+
+tap.test('downloads of old lists are aborted to make room for new ones', async t => {
+  const tracker = new ListDownloadTracker()
+  const aborted: number[] = []
+
+  const download = (list: Buffer, number: number) =>
+    tracker.scheduleSend(
+      list,
+      createResponse().once('close', () => aborted.push(number)),
+    )
+
+  // The limit of 48 MiB fits two of these.
+  const [first, second, third] = [20, 20, 20].map(size => Buffer.alloc(size * 1024 * 1024)) as [Buffer, Buffer, Buffer]
+  for (const [number, list] of [first, first, second].entries()) await download(list, number)
+  t.strictSame(aborted, [])
+
+  await download(third, 3)
+  t.strictSame(aborted, [0, 1])
+  await download(second, 4)
+  t.strictSame(aborted, [0, 1], 'a list that is already being sent uses no extra memory')
+})
+
+tap.test('an IP address can download a limited number of large lists and any number of small ones', async t => {
+  const tracker = new ListDownloadTracker()
+  const responses = Array.from({ length: 8 }, createResponse)
+  for (const response of responses) tracker.startDownload('a', response)
+  tracker.startDownload('a', createResponse())
+  await tracker.scheduleSend(Buffer.alloc(1024 * 1024), createResponse())
+  t.throws(() => tracker.startDownload('a', createResponse()), { reason: 'OVERLOADED' })
+  t.doesNotThrow(() => tracker.startDownload('b', createResponse()))
+
+  for (const response of responses.slice(0, 2)) response.destroy()
+  t.doesNotThrow(() => tracker.startDownload('a', createResponse()))
+})
+
+tap.test('a client that disconnects before its list is ready uses no memory', async t => {
+  const tracker = new ListDownloadTracker()
+  const createList = () => Buffer.alloc(20 * 1024 * 1024)
+  const reader = createResponse()
+  await tracker.scheduleSend(createList(), reader)
+
+  for (let count = 0; count < 3; count++) {
+    const disconnected = createResponse()
+    disconnected.destroy()
+    await tracker.scheduleSend(createList(), disconnected)
+  }
+
+  t.equal(reader.closed, false)
+})
+
+tap.test('concurrent downloads of a large list start one per event loop turn', async t => {
+  const tracker = new ListDownloadTracker()
+  const list = Buffer.alloc(1024 * 1024)
+  let served = 0
+  const all = Promise.all(
+    Array.from({ length: 5 }, () => tracker.scheduleSend(list, createResponse()).then(() => served++)),
+  )
+
+  for (let turn = 1, before = 0; served < 5; turn++, before = served) {
+    await new Promise(done => setImmediate(done))
+    t.ok(served - before <= 1, `${served} after ${turn} turns`)
+  }
+
+  await all
+})
