@@ -11,7 +11,7 @@ import { ProductCache } from '../../apps/frontend/src/products/cache.ts'
 import { CatalogPool } from '../../apps/frontend/src/products/catalog-pool.ts'
 import { buildOrderApp } from '../../apps/order/src/app.ts'
 import { buildReplica } from '../../apps/order/src/replica.ts'
-import { MemoryLog } from '../../apps/order/test/memory-log.ts'
+import { MemoryLog } from '../../apps/order/test/fixtures/memory-log.ts'
 import { createTempDirectory } from '../support/temp-directory.ts'
 import { waitFor } from '../support/wait.ts'
 

@@ -3,7 +3,7 @@ import t, { type Test } from 'tap'
 import { assertShape } from '../../../test/support/assert-shape.ts'
 import { BackgroundJobs } from '../src/background-jobs.ts'
 import type { InternalCommand } from '../src/domain/commands/command-processor.ts'
-import { createTestShop } from './test-shop.ts'
+import { createTestShop } from './fixtures/test-shop.ts'
 
 const second = 1000
 

@@ -4,7 +4,7 @@ import { flushPromises } from '../../../packages/contract/test/fake-clock.ts'
 import { assertShape } from '../../../test/support/assert-shape.ts'
 import { Ledger } from '../src/domain/state/ledger.ts'
 import { maxPendingReads, OrderReader } from '../src/order-reader.ts'
-import { createTestShop, testPrice } from './test-shop.ts'
+import { createTestShop, testPrice } from './fixtures/test-shop.ts'
 
 const firstOrderQuery: OrderQuery = { number: 1, withKey: false }
 

@@ -7,7 +7,7 @@ import { buildOrderApp } from '../src/app.ts'
 import { trackAnnouncedFormat } from '../src/log/announced-format.ts'
 import { maxLogSubscribers } from '../src/log/log-feed.ts'
 import { buildReplica, leaderConfirmationTimeoutMs } from '../src/replica.ts'
-import { firstTerm, MemoryLog } from './memory-log.ts'
+import { firstTerm, MemoryLog } from './fixtures/memory-log.ts'
 
 const hourMs = 60 * 60 * 1000
 

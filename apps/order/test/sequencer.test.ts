@@ -3,7 +3,7 @@ import t from 'tap'
 import { flushPromises } from '../../../packages/contract/test/fake-clock.ts'
 import { assertShape } from '../../../test/support/assert-shape.ts'
 import { maxCommandsPerBatch, maxQueuedCommands } from '../src/sequencer.ts'
-import { createTestShop } from './test-shop.ts'
+import { createTestShop } from './fixtures/test-shop.ts'
 
 const buy = (key: string, quantity = 1, name = 'Tux'): Command => ({ type: 'buy', key, name, quantity })
 const summarize = (result: CommandResult): string | number =>

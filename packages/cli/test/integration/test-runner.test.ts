@@ -152,11 +152,11 @@ t.test('each file is in one tier, a filter searches both, and the slowest files 
   const plan = (tier: TestTier, ...filters: string[]) => planTests(root, { tier, filters, isSoak: false }).parallel
   const deployments = ['test/deploy/boot.test.ts', 'infra/test/deploy.test.ts']
 
-  t.strictSame(plan('unit'), ['apps/order/test/ledger.test.ts'])
-  t.strictSame(plan('quick'), ['test/cluster/orders.test.ts', 'apps/order/test/ledger.test.ts'])
+  t.strictSame(plan('unit'), ['apps/order/test/domain/ledger.test.ts'])
+  t.strictSame(plan('quick'), ['test/cluster/orders.test.ts', 'apps/order/test/domain/ledger.test.ts'])
   t.strictSame(plan('slow'), [...deployments, 'apps/order/test/integration/log.test.ts'])
   t.strictSame(plan('all', 'deploy'), deployments)
-  t.strictSame(plan('all', 'ledger', 'deploy', 'boot'), [...deployments, 'apps/order/test/ledger.test.ts'])
+  t.strictSame(plan('all', 'ledger', 'deploy', 'boot'), [...deployments, 'apps/order/test/domain/ledger.test.ts'])
 })
 
 t.test('a path is relative to the working directory, and other text is left alone', async t => {
@@ -176,7 +176,7 @@ t.test("a package's test script runs the files that it gets, and otherwise its o
     run(process.execPath, ['--run', 'test', '--', ...args], { cwd: join(repoRoot, directory) })
 
   const output = await runScript('apps/order', './test/order-states.test.ts')
-  t.strictSame(output.match(/\S+\.test\.ts/g), ['apps/order/test/order-states.test.ts'])
+  t.strictSame(output.match(/\S+\.test\.ts/g), ['apps/order/test/domain/order-states.test.ts'])
 
   await t.rejects(runScript('apps/order', 'order-states', 'misspelled'), /no test file has "misspelled" in its path/)
   await t.rejects(runScript('infra', '--unit'), /no test file has "infra\/" in its path/)

@@ -403,7 +403,7 @@ export const PerCustomer = nullable(Quantity)
  * 1. Add it to `Product`, and set it in `toPublicProduct` in `public-product.ts`. Lookups, the responses to changes,
  *    and `product` events all get it from there. Declare it for the events in `ProductEvent` in `product-api.ts`, and
  *    in `CatalogChange` in `packages/contract/src/log/rpc.ts`.
- * 2. Give it an example in the test of optional public fields in `apps/order/test/command-processor.test.ts`.
+ * 2. Give it an example in the test of optional public fields in `apps/order/test/domain/command-processor.test.ts`.
  * 3. To let clients set it, add it here, to the `expected` text of `ProductRequest`, and to `ProductLogEvent` in
  *    `packages/contract/src/log/log-entry.ts`.
  * 4. Older releases would ignore the field, so add a log format (see `log-formats.ts` in that directory). Make

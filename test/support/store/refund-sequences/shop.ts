@@ -5,7 +5,7 @@ import { Settler } from '../../../../apps/frontend/src/features/online-store/pay
 import { StoreOrders } from '../../../../apps/frontend/src/features/online-store/payments/store-orders.ts'
 import { toOrderDetails } from '../../../../apps/frontend/src/orders/order-details.ts'
 import { OrderReader } from '../../../../apps/order/src/order-reader.ts'
-import { createTestShop } from '../../../../apps/order/test/test-shop.ts'
+import { createTestShop } from '../../../../apps/order/test/fixtures/test-shop.ts'
 import { StripePayment } from './stripe-payment.ts'
 
 export const hourMs = 60 * 60 * 1000

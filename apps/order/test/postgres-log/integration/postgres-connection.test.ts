@@ -1,0 +1,159 @@
+import { execFile, execFileSync } from 'node:child_process'
+import dns from 'node:dns'
+import { once } from 'node:events'
+import { writeFileSync } from 'node:fs'
+import { type AddressInfo, createServer, type LookupFunction } from 'node:net'
+import { dirname, join } from 'node:path'
+import { promisify } from 'node:util'
+import t, { type Test } from 'tap'
+import { createSelfSignedCertificate, opensslSkipReason } from '../../../../../test/support/certificate.ts'
+import { postgresSkipReason, ReplicatedPostgresServer } from '../../../../../test/support/postgres.ts'
+import { waitFor } from '../../../../../test/support/wait.ts'
+import { PostgresSession } from '../../../src/postgres-log/database/session.ts'
+
+const skip = postgresSkipReason || opensslSkipReason
+const untrusted = 'DEPTH_ZERO_SELF_SIGNED_CERT'
+const wrongName = 'ERR_TLS_CERT_ALTNAME_INVALID'
+let server: ReplicatedPostgresServer
+let files: { cert: string; otherCert: string; empty: string }
+
+t.before(async () => {
+  if (skip) return
+
+  server = await ReplicatedPostgresServer.create()
+  const directory = dirname(server.sql('SHOW config_file'))
+  const { cert, key } = createSelfSignedCertificate(directory, 'localhost')
+  files = { cert, otherCert: createSelfSignedCertificate(directory, 'other').cert, empty: join(directory, 'empty.pem') }
+  writeFileSync(files.empty, '')
+
+  execFileSync('chown', ['--reference', directory, cert, key])
+  server.configure({ ssl: 'on', ssl_cert_file: cert, ssl_key_file: key })
+  server.sql('SELECT pg_reload_conf()')
+  await waitFor('encryption is on', () => server.sql('SHOW ssl') === 'on')
+})
+t.teardown(() => server?.destroy())
+
+type Case = readonly [host: string, query: string, outcome: string]
+
+/** Connects from a new process, because Node.js reads the trusted certificates only once. */
+async function assertOutcomes(t: Test, env: NodeJS.ProcessEnv, cases: readonly Case[]): Promise<void> {
+  const script = `
+    import { PostgresSession } from '${import.meta.resolve('../../../src/postgres-log/database/session.ts')}'
+    const statement = { name: 'ssl', text: 'SELECT ssl FROM pg_stat_ssl WHERE pid = pg_backend_pid()' }
+    for (const url of process.argv.slice(1)) {
+      try {
+        const session = await PostgresSession.open(url, 'test')
+        console.log((await session.queryValue(statement)) ? 'encrypted' : 'plain')
+        session.end(new Error('done'))
+      } catch (error) {
+        console.log(error.code)
+      }
+    }`
+  const urls = cases.map(([host, query]) => `${server.url.replace('127.0.0.1', host)}?${query}`)
+  const args = ['--input-type=module', '--eval', script, ...urls]
+  const { stdout } = await promisify(execFile)(process.execPath, args, { env: { ...process.env, ...env } })
+
+  const outcomes = stdout.split('\n')
+  const actual = cases.map(([host, query], index) => [host, query, outcomes[index]])
+  t.strictSame(actual, cases)
+}
+
+/** Makes every name resolve to 127.0.0.1 after a delay. */
+function delayLookups(t: Test, delayMs: number): void {
+  const lookup: LookupFunction = (_host, _options, done) => {
+    const timer = setTimeout(done, delayMs, null, [{ address: '127.0.0.1', family: 4 }])
+    t.teardown(() => clearTimeout(timer))
+  }
+  t.capture(dns, 'lookup', lookup as typeof dns.lookup)
+}
+
+t.test('with a root certificate file, only verify-ca skips the host name', { skip }, t =>
+  assertOutcomes(t, {}, [
+    ['127.0.0.1', `sslmode=verify-ca&sslrootcert=${files.cert}`, 'encrypted'],
+    ['localhost', `sslmode=verify-ca&sslrootcert=${files.otherCert}`, untrusted],
+    ['localhost', `sslmode=verify-full&sslrootcert=${files.cert}`, 'encrypted'],
+    ['127.0.0.1', `sslmode=verify-full&sslrootcert=${files.cert}`, wrongName],
+    ['127.0.0.1', `sslmode=verify-ca&sslmode=verify-full&sslrootcert=${files.cert}`, wrongName],
+    ['127.0.0.1', `sslmode=require&sslrootcert=${files.cert}`, wrongName],
+    ['127.0.0.1', `sslmode=prefer&sslrootcert=${files.cert}`, wrongName],
+    ['127.0.0.1', `sslrootcert=${files.cert}`, wrongName],
+    ['localhost', 'sslmode=require', untrusted],
+    ['127.0.0.1', 'sslmode=no-verify', 'encrypted'],
+    ['127.0.0.1', 'sslmode=require&uselibpqcompat=true', 'encrypted'],
+    ['127.0.0.1', `sslmode=disable&sslrootcert=${files.cert}`, 'plain'],
+  ]),
+)
+
+t.test('without a root certificate, verify-ca checks the host name', { skip }, t =>
+  assertOutcomes(t, { NODE_EXTRA_CA_CERTS: files.cert }, [
+    ['localhost', 'sslmode=verify-ca', 'encrypted'],
+    ['127.0.0.1', 'sslmode=verify-ca', wrongName],
+    ['localhost', `sslmode=verify-ca&sslrootcert=${files.empty}`, 'encrypted'],
+    ['127.0.0.1', `sslmode=verify-ca&sslrootcert=${files.empty}`, wrongName],
+  ]),
+)
+
+t.test('sslrootcert=system uses the trusted certificates, and always means verify-full', { skip }, async t => {
+  const modes = ['verify-full', 'verify-ca', 'require', 'no-verify', 'disable', 'require&uselibpqcompat=true']
+  const queries = ['sslrootcert=system', ...modes.map(mode => `sslrootcert=system&sslmode=${mode}`)]
+  const getCases = (host: string, outcome: string) => queries.map((query): Case => [host, query, outcome])
+
+  await assertOutcomes(t, {}, getCases('localhost', untrusted))
+  await assertOutcomes(t, { NODE_EXTRA_CA_CERTS: files.cert }, [
+    ...getCases('localhost', 'encrypted'),
+    ...getCases('127.0.0.1', wrongName),
+  ])
+
+  // On other systems, the trusted certificates aren't in a file that a test can replace.
+  if (process.platform === 'linux') {
+    await assertOutcomes(t, { SSL_CERT_FILE: files.cert }, [['localhost', 'sslrootcert=system', 'encrypted']])
+  }
+})
+
+t.test('a name lookup may take longer than a server may be silent', { skip }, async t => {
+  delayLookups(t, 1500)
+  const session = await PostgresSession.open(server.url.replace('127.0.0.1', 'slow.test'), 'test')
+  t.equal(session.isOpen, true)
+  session.end(new Error('done'))
+})
+
+t.test("once a primary is found, another server's slow lookup isn't waited for", { skip }, async t => {
+  let connections = 0
+  const late = createServer(socket => {
+    connections++
+    socket.destroy()
+  })
+  await once(late.listen(0, '127.0.0.1'), 'listening')
+  t.teardown(() => late.close())
+
+  delayLookups(t, 8000)
+  const url = server.url.replace('@', `@late.test:${(late.address() as AddressInfo).port},`)
+  const session = await PostgresSession.open(url, 'test')
+  session.end(new Error('done'))
+  t.equal(connections, 0)
+})
+
+t.test("a name lookup that hangs doesn't keep a standby from being asked again", { skip }, async t => {
+  const primary = await ReplicatedPostgresServer.create()
+  t.teardown(() => primary.destroy())
+  const standby = await primary.standby()
+  t.teardown(() => standby.destroy())
+
+  // This answer would come within the timeout for the whole connection, and lead to the primary.
+  delayLookups(t, 9000)
+  const url = primary.url.replace('@127.0.0.1', `@127.0.0.1:${standby.port},late.test`)
+  await t.rejects(PostgresSession.open(url, 'test'), { message: /read-only standby.*late\.test:\d+: timeout expired/ })
+})
+
+t.test('a silent server is given up on early, whether it has a name or an address', async t => {
+  // Hanging up comes before the timeout for the whole connection, and gives another message.
+  const silent = createServer(socket => socket.resume().setTimeout(8000, () => socket.destroy()))
+  await once(silent.listen(0, '127.0.0.1'), 'listening')
+  t.teardown(() => silent.close())
+  delayLookups(t, 0)
+
+  for (const name of ['silent.test', '127.0.0.1']) {
+    const host = `${name}:${(silent.address() as AddressInfo).port}`
+    await t.rejects(PostgresSession.open(`postgres://shop@${host}/shop`, 'test'), new Error(`${host}: timeout expired`))
+  }
+})
