@@ -146,7 +146,7 @@ t.test('in CI, a skipped test fails the run unless it is soak-only', async t => 
 t.test('each file is in one tier, a filter searches both, and the slowest files start first', async t => {
   const root = t.testdir({
     test: { cluster: { 'orders.test.ts': '' }, deploy: { 'boot.test.ts': '' } },
-    apps: { order: { test: { 'ledger.test.ts': '', integration: { 'log.test.ts': '' } } } },
+    apps: { order: { test: { domain: { 'ledger.test.ts': '' }, log: { integration: { 'log.test.ts': '' } } } } },
     infra: { test: { 'deploy.test.ts': '' } },
   })
   const plan = (tier: TestTier, ...filters: string[]) => planTests(root, { tier, filters, isSoak: false }).parallel
@@ -154,7 +154,7 @@ t.test('each file is in one tier, a filter searches both, and the slowest files 
 
   t.strictSame(plan('unit'), ['apps/order/test/domain/ledger.test.ts'])
   t.strictSame(plan('quick'), ['test/cluster/orders.test.ts', 'apps/order/test/domain/ledger.test.ts'])
-  t.strictSame(plan('slow'), [...deployments, 'apps/order/test/integration/log.test.ts'])
+  t.strictSame(plan('slow'), [...deployments, 'apps/order/test/log/integration/log.test.ts'])
   t.strictSame(plan('all', 'deploy'), deployments)
   t.strictSame(plan('all', 'ledger', 'deploy', 'boot'), [...deployments, 'apps/order/test/domain/ledger.test.ts'])
 })
@@ -175,7 +175,7 @@ t.test("a package's test script runs the files that it gets, and otherwise its o
   const runScript = (directory: string, ...args: string[]) =>
     run(process.execPath, ['--run', 'test', '--', ...args], { cwd: join(repoRoot, directory) })
 
-  const output = await runScript('apps/order', './test/order-states.test.ts')
+  const output = await runScript('apps/order', './test/domain/order-states.test.ts')
   t.strictSame(output.match(/\S+\.test\.ts/g), ['apps/order/test/domain/order-states.test.ts'])
 
   await t.rejects(runScript('apps/order', 'order-states', 'misspelled'), /no test file has "misspelled" in its path/)
