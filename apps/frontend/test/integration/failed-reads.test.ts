@@ -1,8 +1,6 @@
 import fs from 'node:fs'
 import { createServer } from 'node:https'
-import { syncBuiltinESMExports } from 'node:module'
-import { join } from 'node:path'
-import { addToken, localFilePath, removeToken, updateLocalWebhooks } from '@bazaar/data-directory'
+import { addToken, localFilePath, removeToken } from '@bazaar/data-directory'
 import t from 'tap'
 import { createSelfSignedCertificate, opensslSkipReason } from '../../../../test/support/certificate.ts'
 import { createTempDirectory } from '../../../../test/support/temp-directory.ts'
@@ -10,25 +8,8 @@ import { waitFor } from '../../../../test/support/wait.ts'
 import { AccessControl } from '../../src/auth/access-control.ts'
 import { watchCredentials } from '../../src/auth/credential-loader.ts'
 import { BackupTracker } from '../../src/cluster/backup-tracker.ts'
-import { LegacyStoreFiles } from '../../src/features/online-store/legacy/store-files.ts'
-import { WebhookSender } from '../../src/features/webhooks/sender.ts'
 import { watchCertificate } from '../../src/http/certificate.ts'
-
-/** The reads of a path fail while it's in this set. Unlike a change of permissions, that leaves the file untouched. */
-const unreadable = new Set<string>()
-
-function withFailures<Read extends (...args: never[]) => unknown>(read: Read): Read {
-  return new Proxy(read, {
-    apply(target, self, args) {
-      if (unreadable.has(args[0])) throw Object.assign(new Error('EIO'), { code: 'EIO', syscall: 'open' })
-      return Reflect.apply(target, self, args)
-    },
-  })
-}
-
-fs.readFileSync = withFailures(fs.readFileSync)
-fs.promises.readFile = withFailures(fs.promises.readFile)
-syncBuiltinESMExports()
+import { replaceWithLoop, unreadable } from '../fixtures/failed-reads.ts'
 
 t.test('a removed token ends although its reload fails, and the failure is logged once', async t => {
   const dataDirectory = createTempDirectory()
@@ -46,22 +27,6 @@ t.test('a removed token ends although its reload fails, and the failure is logge
   unreadable.clear()
   await waitFor('the token to end', () => !access.isAuthenticated(request))
   t.equal(warnings.length, 1)
-})
-
-t.test('webhooks are loaded although the first read fails', async t => {
-  const dataDirectory = createTempDirectory()
-  const hook = { id: 'a', edition: 'a', url: 'http://127.0.0.1:1/', after: 0, stuck: { isStopped: true } }
-  await updateLocalWebhooks(dataDirectory, ({ webhooks }) => webhooks.push(hook as never))
-
-  unreadable.add(localFilePath(dataDirectory, 'webhooks'))
-  const shutdown = new AbortController()
-  const sender = new WebhookSender({ dataDirectory, warn: () => unreadable.clear() } as never)
-  const running = sender.run(shutdown.signal)
-  await waitFor('the webhook', () => sender.failingCount === 1)
-  t.equal(unreadable.size, 0, 'a read has failed')
-
-  shutdown.abort()
-  await running
 })
 
 t.test('a renewed certificate is served although the first read fails', { skip: opensslSkipReason }, async t => {
@@ -82,21 +47,6 @@ t.test('a renewed certificate is served although the first read fails', { skip: 
   unreadable.clear()
   await waitFor('the reload', () => state.reloadError === null)
   t.not(state.current.fingerprint, fingerprint)
-})
-
-/** A link to itself makes `stat` fail, even for root. */
-function replaceWithLoop(path: string): void {
-  fs.rmSync(path, { force: true })
-  fs.symlinkSync(path, path)
-}
-
-t.test("an older release's store or images that can't be read don't count as missing", async t => {
-  for (const path of ['store', 'store/pictures']) {
-    const directory = createTempDirectory()
-    fs.mkdirSync(join(directory, path, '..'), { recursive: true })
-    replaceWithLoop(join(directory, path))
-    await t.rejects(LegacyStoreFiles.read(directory, ''), { code: 'ELOOP' })
-  }
 })
 
 t.test("a backup whose time can't be read doesn't count as missing", async t => {

@@ -1,36 +1,10 @@
-import { LeaderTracker, type ReplicaClients } from '@bazaar/client'
-import { BazaarError, type Command, type OrderQuery, systemClock } from '@bazaar/contract'
+import { BazaarError, type Command } from '@bazaar/contract'
 import t from 'tap'
 import { assertShape } from '../../../../test/support/assert-shape.ts'
-import { StoreOrders } from '../../src/features/online-store/payments/store-orders.ts'
 import { CommandSender } from '../../src/orders/command-sender.ts'
 import { submitToAnyLeader } from '../../src/orders/older-leader.ts'
 import { OrderQueries } from '../../src/orders/queries.ts'
-
-const storedOrder = { number: 1, state: 'cancelled', paid: 0, key: 'store cart', data: { page: 'cs_live_1' } }
-
-/** A leader of an older release, which rejects every request that has a member it doesn't know. */
-function createDeps(unknownPattern = /ifCorrections|tracking|abandoned|orderCounts|2000000/) {
-  const validate = (request: unknown) => {
-    const [unknownMember] = unknownPattern.exec(JSON.stringify(request)) ?? []
-    if (unknownMember !== undefined) throw new BazaarError('INVALID', `unknown member ${unknownMember}`)
-  }
-
-  const replica = {
-    status: async () => ({ name: 'order-1', role: 'leader', leader: 'order-1', term: 1 }),
-    execute: async (commands: Command[]) => {
-      validate(commands)
-      return commands.map(({ type }) => (type === 'payment' ? { index: 1, record: storedOrder } : { index: 1 }))
-    },
-    query: async (query: OrderQuery) => {
-      validate(query)
-      return { orders: [storedOrder], next: null }
-    },
-  }
-
-  const replicas = new Map([['order-1', replica]]) as unknown as ReplicaClients<'execute' | 'query' | 'status'>
-  return { replicas, leader: new LeaderTracker(replicas, systemClock), clock: systemClock }
-}
+import { createDeps } from '../fixtures/older-leader.ts'
 
 t.test("a tracking number that the leader can't take doesn't fail the orders in its batch", async t => {
   const sender = new CommandSender({ ...createDeps(), onResult: () => {} })
@@ -86,28 +60,6 @@ t.test("a query that the leader rejects waits for the upgrade if it's valid, and
   await t.rejects(queries.execute({ limit: 10, abandoned: false, state: undefined }), { reason: 'UPGRADING' })
   await t.rejects(queries.execute({ orderCounts: true }), { reason: 'UPGRADING' })
   await t.rejects(queries.execute({ limit: 0, abandoned: false }), { reason: 'INVALID' })
-})
-
-t.test('a refund reaches an older leader without its `request`, but never without an amount', async t => {
-  const deps = createDeps(/"request"|refundPurposes|refundedOutside/)
-  const commands = new CommandSender({ ...deps, onResult: () => {} })
-  const orders = new StoreOrders({ commands, queries: new OrderQueries(deps) })
-  const payment = { sessionId: 'cs_live_1', status: 'paid', isTest: false } as const
-  const updates = [
-    { payment },
-    { payment, request: '5' },
-    { payment, request: '5', refundPurposes: [] },
-    { payment: { ...payment, refundedOutside: 0 }, request: '5' },
-    { payment },
-  ]
-
-  const outcomes = updates.map(update =>
-    orders.updatePayment({ number: 1, index: 1 } as never, update).then(
-      () => 'accepted',
-      error => error.reason,
-    ),
-  )
-  t.strictSame(await Promise.all(outcomes), ['accepted', 'accepted', 'UPGRADING', 'UPGRADING', 'accepted'])
 })
 
 t.test('a cart that keeps its prices reaches an older leader only at the current ones', async t => {

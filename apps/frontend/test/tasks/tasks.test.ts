@@ -1,26 +1,14 @@
 import { EventEmitter, once } from 'node:events'
 import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { BazaarError, type Clock, Notifier } from '@bazaar/contract'
+import { BazaarError, Notifier } from '@bazaar/contract'
 import { writeFileAtomic } from '@bazaar/data-directory'
 import t from 'tap'
 import { FakeClock } from '../../../../packages/contract/test/fake-clock.ts'
-import { assertShape } from '../../../../test/support/assert-shape.ts'
-import { Refunds, type RefundsDeps } from '../../src/features/online-store/payments/refunds.ts'
 import { BackgroundTask } from '../../src/tasks/background-task.ts'
 import { watchFiles } from '../../src/tasks/file-watch.ts'
 import { retryOnConflict } from '../../src/tasks/retry-on-conflict.ts'
-
-/** Its timers fire at once, and move it forward. */
-function createClock(): Clock {
-  let time = 0
-  const setTimer = (callback: () => void, delayMs: number) => {
-    time += delayMs
-    return setImmediate(callback)
-  }
-
-  return { now: () => time, setTimer, clearTimer: timer => clearImmediate(timer as NodeJS.Immediate) }
-}
+import { createClock } from '../fixtures/instant-clock.ts'
 
 t.test('a background task outlives every error, and logs each lasting one once', async t => {
   const warnings: string[] = []
@@ -149,22 +137,4 @@ t.test('a conflict is retried on fresh data, up to a limit, and other errors are
     { reason: 'OVERLOADED' },
   )
   t.equal(refreshCount, 2 + 39, 'there are 40 attempts')
-})
-
-t.test("an unexpected error while a refund is sent is logged, and doesn't end the process", async t => {
-  const warnings: string[] = []
-  const order = { number: 7, payment: { refundRequest: { total: 5 } } }
-  const refunds = new Refunds({
-    account: { stripe: {} },
-    orders: { findWithPayment: async () => order },
-    settler: { update: async () => order, settle: () => Promise.reject(new TypeError('oops')) },
-    isJobRunner: () => true,
-    clock: createClock(),
-    warn: (message: string) => warnings.push(message),
-  } as unknown as RefundsDeps)
-
-  await t.rejects(refunds.request({ number: 7, total: 5, cancel: false, release: false, by: undefined }), {
-    reason: 'PAYMENT_DOWN',
-  })
-  assertShape(t, warnings, [/^couldn't update order 7: TypeError: oops/])
 })
