@@ -16,7 +16,7 @@ import t, { type Test } from 'tap'
 import { OrderEventReader } from '../../apps/frontend/src/events/order-event-reader.ts'
 import { WebhookSender } from '../../apps/frontend/src/features/webhooks/sender.ts'
 import { assertWebhookMatchesSpec } from '../../apps/frontend/test/fixtures/openapi-validator.ts'
-import { FakeClock } from '../../packages/contract/test/fake-clock.ts'
+import { ManualClock } from '../../packages/contract/test/manual-clock.ts'
 import { PostgresServer } from '../../packages/lab/src/bench/comparison/postgres-server.ts'
 import { assertShape } from '../support/assert-shape.ts'
 import { postgresSkipReason } from '../support/postgres.ts'
@@ -362,7 +362,7 @@ async function startSender(t: Test, hook: Pick<StoredWebhook, 'url'> & Partial<S
     webhooks.push({ id: 'first', secret, edition: 'first', mayBeInside: true, after, ...hook }),
   )
 
-  const clock = new FakeClock()
+  const clock = new ManualClock()
   const startedAtMs = Date.now()
   t.capture(Date, 'now', () => startedAtMs + clock.now())
 

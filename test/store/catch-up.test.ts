@@ -1,7 +1,7 @@
 import type { CheckoutResponse } from '@bazaar/contract'
 import t from 'tap'
 import { CatchUp } from '../../apps/frontend/src/features/online-store/payments/catch-up.ts'
-import { FakeClock } from '../../packages/contract/test/fake-clock.ts'
+import { ManualClock } from '../../packages/contract/test/manual-clock.ts'
 import { assertShape } from '../support/assert-shape.ts'
 import { refusal } from '../support/mocks/stripe-api/errors.ts'
 import type { Session } from '../support/mocks/stripe-api/types.ts'
@@ -280,7 +280,7 @@ t.test('a bank debit is read at a start only once it is overdue, when Stripe has
 
 /** A catch-up without orders, whose Stripe account has the completed `sessions`, newest first. */
 function setUpCatchUp(sessions: { id: string; createdAt: number }[] = []) {
-  const clock = new FakeClock()
+  const clock = new ManualClock()
   const state = { isDown: false, response: Promise.resolve(), attemptTimes: [] as number[], rebuilt: [] as string[] }
   const stripe = {
     async *listUnexpandedSessions(status: string) {

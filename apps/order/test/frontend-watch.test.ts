@@ -3,12 +3,12 @@ import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { sleep } from '@bazaar/contract'
 import t, { type Test } from 'tap'
-import { FakeClock } from '../../../packages/contract/test/fake-clock.ts'
+import { ManualClock } from '../../../packages/contract/test/manual-clock.ts'
 import { createTempDirectory } from '../../../test/support/temp-directory.ts'
 import { FrontendWatch, pingFrontend } from '../src/frontend-watch.ts'
 
 function startWatch(t: Test) {
-  const clock = new FakeClock()
+  const clock = new ManualClock()
   const frontend = { ping: async () => {} }
   const watch = new FrontendWatch(() => frontend.ping(), clock)
   const stopping = new AbortController()

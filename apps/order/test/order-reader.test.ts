@@ -1,6 +1,6 @@
 import type { Command, OrderPage, OrderQuery } from '@bazaar/contract'
 import t from 'tap'
-import { flushPromises } from '../../../packages/contract/test/fake-clock.ts'
+import { flushPromises } from '../../../packages/contract/test/manual-clock.ts'
 import { assertShape } from '../../../test/support/assert-shape.ts'
 import { Ledger } from '../src/domain/state/ledger.ts'
 import { maxPendingReads, OrderReader } from '../src/order-reader.ts'

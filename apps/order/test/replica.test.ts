@@ -1,7 +1,7 @@
 import { newestFormat } from '@bazaar/client'
 import { type Command, minClockJumpMs, remoteLeaderName } from '@bazaar/contract'
 import t, { type Test } from 'tap'
-import { FakeClock } from '../../../packages/contract/test/fake-clock.ts'
+import { ManualClock } from '../../../packages/contract/test/manual-clock.ts'
 import { assertShape } from '../../../test/support/assert-shape.ts'
 import { buildOrderApp } from '../src/app.ts'
 import { trackAnnouncedFormat } from '../src/log/announced-format.ts'
@@ -14,7 +14,7 @@ const hourMs = 60 * 60 * 1000
 /** An assembled replica that hasn't been elected yet. Its date is March 2, while UTC's is March 1. */
 async function createReplica(t: Test, options = {}) {
   const log = new MemoryLog()
-  const clock = new FakeClock()
+  const clock = new ManualClock()
   const wallTime = { start: Date.parse('2021-03-01T20:00Z') }
   const messages: string[] = []
   const replica = await buildReplica({
@@ -147,7 +147,7 @@ t.test('the log format is upgraded only as far as every peer can read', async t 
 })
 
 t.test('a replica announces its current format while that is kept, and the newest one afterward', async t => {
-  const clock = new FakeClock()
+  const clock = new ManualClock()
   let canUpgrade = false
   const getFormat = trackAnnouncedFormat({ end: { format: 3, lastOrder: 8, position: 9 } }, clock, () => canUpgrade)
   t.equal(getFormat(), 3)

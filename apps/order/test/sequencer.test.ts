@@ -1,6 +1,6 @@
 import { type BazaarError, type Command, type CommandResult, decodeLogLine } from '@bazaar/contract'
 import t from 'tap'
-import { flushPromises } from '../../../packages/contract/test/fake-clock.ts'
+import { flushPromises } from '../../../packages/contract/test/manual-clock.ts'
 import { assertShape } from '../../../test/support/assert-shape.ts'
 import { maxCommandsPerBatch, maxQueuedCommands } from '../src/sequencer.ts'
 import { createTestShop } from './fixtures/test-shop.ts'

@@ -8,7 +8,7 @@ import {
   sleep,
 } from '@bazaar/contract'
 import t from 'tap'
-import { FakeClock } from '../../contract/test/fake-clock.ts'
+import { ManualClock } from '../../contract/test/manual-clock.ts'
 import {
   discoverLeader,
   fetchReadIndex,
@@ -89,7 +89,7 @@ t.test('a replica stands in for a leader on another server, once the database ha
 
 /** Two replicas follow a leader on another server. `a` stands in, and can be frozen. */
 async function setUpStandIns() {
-  const clock = new FakeClock()
+  const clock = new ManualClock()
   const a = { isFrozen: false }
   const replicas = mockReplicas({
     a: async () => (a.isFrozen ? never : buildStatus('a', 1, remoteLeaderName)),
@@ -127,7 +127,7 @@ t.test("one call's failure doesn't abandon the other calls to its stand-in", asy
 })
 
 t.test('the leader is found again after a restored database has set the term back', async t => {
-  const clock = new FakeClock()
+  const clock = new ManualClock()
   let term = 7
   const getStatus = (name: string) => async () => buildStatus(name, term, 'a')
   const tracker = new LeaderTracker(mockReplicas({ a: getStatus('a'), b: getStatus('b') }), clock)
@@ -143,7 +143,7 @@ t.test('the leader is found again after a restored database has set the term bac
 t.test('discoverLeader returns as soon as a majority agrees', async t => {
   const [a, b] = [buildStatus('a', 2, 'a'), buildStatus('b', 2, 'a')]
   const replicas = mockReplicas({ a: async () => a, b: async () => b, c: () => never })
-  const clock = new FakeClock()
+  const clock = new ManualClock()
   const stop = new AbortController()
   t.equal(await discoverLeader(replicas, clock, stop.signal), a)
 
@@ -155,7 +155,7 @@ t.test('discoverLeader returns as soon as a majority agrees', async t => {
 })
 
 t.test('fetchStatuses skips a replica that is silent or responds with an error, but rethrows a bug', async t => {
-  const clock = new FakeClock()
+  const clock = new ManualClock()
   const failing = (error: Error) =>
     mockReplicas({ a: async () => buildStatus('a', 1, 'a'), b: () => Promise.reject(error), c: () => never })
   const statuses = fetchStatuses(failing(new BazaarError('INTERNAL', 'a bug')), clock, 100)
@@ -165,7 +165,7 @@ t.test('fetchStatuses skips a replica that is silent or responds with an error, 
 })
 
 t.test('time in which the process was not running does not count', async t => {
-  const clock = new FakeClock()
+  const clock = new ManualClock()
   const throttledClock = {
     now: () => clock.now(),
     setTimer: (callback, delayMs) => clock.setTimer(callback, 10 * delayMs),
@@ -177,7 +177,7 @@ t.test('time in which the process was not running does not count', async t => {
 })
 
 t.test('replies count however late they are, and each replica is asked only once meanwhile', async t => {
-  const clock = new FakeClock()
+  const clock = new ManualClock()
   let requestCount = 0
   const slowly = (name: string) => async () => {
     requestCount++
@@ -193,7 +193,7 @@ t.test('replies count however late they are, and each replica is asked only once
 })
 
 t.test('a slow call is waited for until another replica leads a newer term', async t => {
-  const clock = new FakeClock()
+  const clock = new ManualClock()
   let statusOfB = buildStatus('b', 1, 'a')
   const replicas = mockReplicas({ a: async () => buildStatus('a', 1, 'a'), b: async () => statusOfB, c: () => never })
   const tracker = new LeaderTracker(replicas, clock)
@@ -214,7 +214,7 @@ t.test('a slow call is waited for until another replica leads a newer term', asy
 })
 
 t.test('a slow call ends when the node is cut off', async t => {
-  const clock = new FakeClock()
+  const clock = new ManualClock()
   const replicas = mockReplicas({ a: () => never, b: () => Promise.reject(new ConnectionError('refused')) })
   const tracker = new LeaderTracker(replicas, clock)
   const rejection = t.rejects(tracker.watch('a', never), { reason: 'NOT_LEADER' })
@@ -224,7 +224,7 @@ t.test('a slow call ends when the node is cut off', async t => {
 })
 
 t.test("without a leader, polling slows down, and a silent replica doesn't block it", async t => {
-  const clock = new FakeClock()
+  const clock = new ManualClock()
   let leader: string | null = null
   let pollCount = 0
 
@@ -244,7 +244,7 @@ t.test("without a leader, polling slows down, and a silent replica doesn't block
 })
 
 t.test("a leader from an old term isn't trusted, and a partitioned candidate doesn't hide the leader", async t => {
-  const clock = new FakeClock()
+  const clock = new ManualClock()
   let term = 5
   const candidate: ReplicaStatus = { ...buildStatus('order-1', 9, null), role: 'candidate' }
   const replicas = mockReplicas({
@@ -275,7 +275,7 @@ t.test("only the current leader's failure starts a search, which also finds the 
   const replicas = mockReplicas(
     Object.fromEntries(names.map(name => [name, async () => buildStatus(name, term, leader)])),
   )
-  const tracker = new LeaderTracker(replicas, new FakeClock())
+  const tracker = new LeaderTracker(replicas, new ManualClock())
   const find = async () => [await tracker.find(1000), tracker.term]
   t.strictSame(await find(), ['order-3', 4])
 

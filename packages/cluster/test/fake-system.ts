@@ -1,7 +1,7 @@
 import childProcess, { type SpawnOptions } from 'node:child_process'
 import { EventEmitter } from 'node:events'
 import { syncBuiltinESMExports } from 'node:module'
-import { FakeClock } from '../../contract/test/fake-clock.ts'
+import { ManualClock } from '../../contract/test/manual-clock.ts'
 
 /** A process that exits only on SIGKILL, or when the test says so. */
 class FakeChild extends EventEmitter {
@@ -29,7 +29,7 @@ class FakeChild extends EventEmitter {
 }
 
 export interface FakeSystem {
-  readonly clock: FakeClock
+  readonly clock: ManualClock
   /** Every process so far. Process IDs count from 1. */
   readonly children: FakeChild[]
   /** Each spawn and signal, such as `spawn 1` or `SIGTERM 1`. */
@@ -40,7 +40,7 @@ export interface FakeSystem {
 
 /** Runs `scenario` with fake processes and fake time in place of Node's own. */
 export async function withFakeSystem(scenario: (system: FakeSystem) => Promise<void>): Promise<void> {
-  const system: FakeSystem = { clock: new FakeClock(), children: [], events: [] }
+  const system: FakeSystem = { clock: new ManualClock(), children: [], events: [] }
   const { clock, children, events } = system
 
   function spawn(_program: string, _args: string[], options: SpawnOptions): FakeChild {

@@ -4,7 +4,7 @@ import {
   defaultSettings,
   type StoreSettings,
 } from '../../../apps/frontend/src/features/online-store/storage/stored-settings.ts'
-import { FakeClock } from '../../../packages/contract/test/fake-clock.ts'
+import { ManualClock } from '../../../packages/contract/test/manual-clock.ts'
 import { createSeededRandom, type SeededRandom } from '../../../packages/lab/src/workload/seeded-random.ts'
 import { hourMs, minuteMs } from './durations.ts'
 import { Server } from './server.ts'
@@ -38,7 +38,7 @@ const expectedReasons = [
 
 /** A shop with two servers, its Stripe account, and the clock and the dice that everything shares. */
 export class World {
-  readonly clock = new FakeClock()
+  readonly clock = new ManualClock()
   readonly now = (): number => startTime + this.clock.now()
   /** The time that the shop's servers believe in. */
   readonly shopNow = (): number => this.now() + this.clockErrorMs

@@ -1,5 +1,5 @@
 import t, { type Test } from 'tap'
-import { FakeClock, flushPromises } from '../../../../packages/contract/test/fake-clock.ts'
+import { flushPromises, ManualClock } from '../../../../packages/contract/test/manual-clock.ts'
 import { BacklogAge, backlogTimeoutMs, backlogWaitMs, type FindOldest } from '../../src/cluster/backlog-age.ts'
 
 const { signal } = new AbortController()
@@ -8,7 +8,7 @@ function createAge(t: Test, findOldest: FindOldest) {
   t.capture(Date, 'now', () => 100_000)
   const replicas = [{ role: 'down' }, { role: 'leader', commitIndex: 9 }, { role: 'follower', commitIndex: 7 }]
   const status = { leader: 'order-2' as string | null, replicas }
-  const clock = new FakeClock()
+  const clock = new ManualClock()
   const age = new BacklogAge('items', findOldest, {
     cluster: { status: async () => status },
     clock,

@@ -1,12 +1,12 @@
 import { LeaderTracker } from '@bazaar/client'
 import { BazaarError } from '@bazaar/contract'
 import t from 'tap'
-import { FakeClock } from '../../../../packages/contract/test/fake-clock.ts'
+import { ManualClock } from '../../../../packages/contract/test/manual-clock.ts'
 import { checkForwarding } from '../../src/cluster/forwarding-check.ts'
 
 /** The stand-in gives these responses in turn, and then falls silent. */
 async function check(...responses: unknown[]) {
-  const clock = new FakeClock()
+  const clock = new ManualClock()
   const standIn = {
     status: async () => ({ name: 'order-1', role: 'follower', leader: 'elsewhere', term: 3 }),
     async execute() {

@@ -1,11 +1,11 @@
 import { BazaarError, remoteLeaderName } from '@bazaar/contract'
 import t from 'tap'
-import { FakeClock } from '../../../../packages/contract/test/fake-clock.ts'
+import { ManualClock } from '../../../../packages/contract/test/manual-clock.ts'
 import { ClusterMonitor } from '../../src/cluster/monitor.ts'
 
 /** A server of a shop in PostgreSQL whose only problem is that it can't unlock the secrets. */
 function createLockedServer(servers = [{ isThisServer: true }]) {
-  const clock = new FakeClock()
+  const clock = new ManualClock()
   const replica = { name: 'order-1', term: 1, lastIndex: 1, confirmed: 1 }
   const client = { status: async () => replica, execute: async () => [], servers: async () => servers }
   const monitor = new ClusterMonitor({

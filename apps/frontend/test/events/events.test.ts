@@ -3,7 +3,7 @@ import { type IncomingMessage, request } from 'node:http'
 import { connect } from 'node:net'
 import { type CatalogChange, PositionMap, type ReadResult } from '@bazaar/contract'
 import tap from 'tap'
-import { FakeClock, flushPromises } from '../../../../packages/contract/test/fake-clock.ts'
+import { flushPromises, ManualClock } from '../../../../packages/contract/test/manual-clock.ts'
 import { assertShape } from '../../../../test/support/assert-shape.ts'
 import { waitFor } from '../../../../test/support/wait.ts'
 import { EventBroadcaster, maxEventSubscribers, maxSubscriberBufferBytes } from '../../src/events/broadcaster.ts'
@@ -96,7 +96,7 @@ tap.test('a request pipelined after an event stream is not executed', async t =>
 })
 
 /** Creates a broadcaster with a fake clock and a catalog that responds when the test tells it to. */
-function setUpBroadcaster(clock = new FakeClock()) {
+function setUpBroadcaster(clock = new ManualClock()) {
   const reads: { index: number; resolve: (reading: ReadResult<CatalogChange[]>) => void }[] = []
 
   const changedSince = (index: number) => {

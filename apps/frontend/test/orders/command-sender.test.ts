@@ -15,7 +15,7 @@ import {
   systemClock,
 } from '@bazaar/contract'
 import tap, { type Test } from 'tap'
-import { FakeClock } from '../../../../packages/contract/test/fake-clock.ts'
+import { ManualClock } from '../../../../packages/contract/test/manual-clock.ts'
 import { assertShape } from '../../../../test/support/assert-shape.ts'
 import { waitFor } from '../../../../test/support/wait.ts'
 import { BatchWindow } from '../../src/orders/batch-window.ts'
@@ -532,7 +532,7 @@ const requestKinds = {
 for (const [kind, send] of Object.entries(requestKinds)) {
   tap.test(`${kind} that times out blames a missing majority only with Raft`, async t => {
     const getCause = async (status: object, error?: Error) => {
-      const clock = new FakeClock()
+      const clock = new ManualClock()
       const replica = {
         status: async () => ({ name: 'order-1', role: 'follower', leader: null, term: 3, ...status }),
         execute: () => Promise.reject(error),

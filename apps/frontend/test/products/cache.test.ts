@@ -8,7 +8,7 @@ import {
   type Product,
 } from '@bazaar/contract'
 import tap from 'tap'
-import { FakeClock, flushPromises } from '../../../../packages/contract/test/fake-clock.ts'
+import { flushPromises, ManualClock } from '../../../../packages/contract/test/manual-clock.ts'
 import type { CacheLimits } from '../../src/products/cache.ts'
 import { ProductCache } from '../../src/products/cache.ts'
 import { CatalogPool } from '../../src/products/catalog-pool.ts'
@@ -27,7 +27,7 @@ const bought = (index: number, stock?: number, name = 'Tux'): CommandSuccess => 
 
 /** Creates a cache that opens at index 10, with a change feed that starts there. */
 function setUpCache(limits: Partial<CacheLimits> = {}) {
-  const clock = new FakeClock()
+  const clock = new ManualClock()
   const catalog = new FakeCatalog()
   const cache = new ProductCache(new CatalogPool([catalog], clock), clock, limits)
   cache.open(10)
@@ -526,7 +526,7 @@ tap.test('while the feed is down or silent, nothing is served from the cache', a
 })
 
 tap.test('the change feed fails over to another catalog when it breaks', async t => {
-  const clock = new FakeClock()
+  const clock = new ManualClock()
   const catalogs = [new FakeCatalog(), new FakeCatalog()] as const
   const controller = new AbortController()
   const received: unknown[] = []
@@ -568,7 +568,7 @@ tap.test('the change feed fails over to another catalog when it breaks', async t
 })
 
 tap.test('a restarted frontend serves no lookups until it knows what was acknowledged', async t => {
-  const clock = new FakeClock()
+  const clock = new ManualClock()
   const catalog = new FakeCatalog()
   const cache = new ProductCache(new CatalogPool([catalog], clock, { lookupDeadlineMs: 1000 }), clock)
   const result = cache.fetch('Tux')
@@ -598,7 +598,7 @@ tap.test('a restarted frontend serves no lookups until it knows what was acknowl
 })
 
 tap.test('a lookup fails over to the next catalog until its deadline', async t => {
-  const clock = new FakeClock()
+  const clock = new ManualClock()
   const catalogs = [new FakeCatalog(), new FakeCatalog()] as const
   const cache = new ProductCache(new CatalogPool(catalogs, clock, { lookupDeadlineMs: 1000 }), clock)
   cache.open(1)
@@ -636,7 +636,7 @@ tap.test('a lookup fails over to the next catalog until its deadline', async t =
 })
 
 tap.test('each catalog is tried once without delay, and a late failure does not affect other lookups', async t => {
-  const clock = new FakeClock()
+  const clock = new ManualClock()
   const catalogs = [new FakeCatalog(), new FakeCatalog(), new FakeCatalog()] as const
   const cache = new ProductCache(new CatalogPool(catalogs, clock), clock)
   cache.open(1)
@@ -678,7 +678,7 @@ tap.test('the number of lookups waiting for a catalog is bounded', async t => {
 })
 
 tap.test('the starting index is confirmed by a majority', async t => {
-  const clock = new FakeClock()
+  const clock = new ManualClock()
   const states = {
     'order-1': { role: 'follower', leader: 'order-2', term: 3, lastIndex: 8, commitIndex: 8 },
     'order-2': { role: 'leader', leader: 'order-2', term: 3, lastIndex: 9, commitIndex: 8 },

@@ -1,10 +1,10 @@
 import { BazaarError } from '@bazaar/contract'
 import t from 'tap'
-import { FakeClock } from '../../../../packages/contract/test/fake-clock.ts'
+import { ManualClock } from '../../../../packages/contract/test/manual-clock.ts'
 import { createBoundedRefresh } from '../../src/records/bounded-refresh.ts'
 
 t.test('a refresh that hangs delays only the first requests, and only briefly', async t => {
-  const clock = new FakeClock()
+  const clock = new ManualClock()
   const outage = Promise.withResolvers<void>()
   let calls = 0
   const refresh = createBoundedRefresh(clock, async () => {

@@ -9,7 +9,7 @@ import {
   sleep,
 } from '@bazaar/contract'
 import t, { type Test } from 'tap'
-import { FakeClock } from '../../../../packages/contract/test/fake-clock.ts'
+import { ManualClock } from '../../../../packages/contract/test/manual-clock.ts'
 import { JobRunner } from '../../src/records/job-runner.ts'
 import { RecordCache } from '../../src/records/record-cache.ts'
 import { RecordStore } from '../../src/records/record-store.ts'
@@ -21,7 +21,7 @@ function createUpdates(index: number, records: StoredRecord[], overrides: Partia
 }
 
 /** A replica whose state the test sets directly. It always responds with all of its records. */
-function createReplica(clock: FakeClock) {
+function createReplica(clock: ManualClock) {
   const state = {
     index: 0,
     stored: [] as StoredRecord[],
@@ -61,7 +61,7 @@ function createReplica(clock: FakeClock) {
 }
 
 function setUpStore(t: Test) {
-  const clock = new FakeClock()
+  const clock = new ManualClock()
   const [first, second] = [createReplica(clock), createReplica(clock)]
   let leaderName = 'order-1'
   const leader = {
@@ -184,7 +184,7 @@ t.test('a body is never older than the cache says', async t => {
 })
 
 function setUpRunner(t: Test) {
-  const clock = new FakeClock()
+  const clock = new ManualClock()
   const state = { isPaused: false, warnings: [] as string[] }
   const runner = new JobRunner({
     localReplicaNames: ['order-1'],

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { BazaarError, Notifier } from '@bazaar/contract'
 import { writeFileAtomic } from '@bazaar/data-directory'
 import t from 'tap'
-import { FakeClock } from '../../../../packages/contract/test/fake-clock.ts'
+import { ManualClock } from '../../../../packages/contract/test/manual-clock.ts'
 import { BackgroundTask } from '../../src/tasks/background-task.ts'
 import { watchFiles } from '../../src/tasks/file-watch.ts'
 import { retryOnConflict } from '../../src/tasks/retry-on-conflict.ts'
@@ -46,7 +46,7 @@ t.test('a task stops when its signal aborts, and says nothing about the errors t
 })
 
 t.test('periodic tasks that start at different times wake together', async t => {
-  const clock = new FakeClock()
+  const clock = new ManualClock()
   const shutdown = new AbortController()
   t.teardown(() => shutdown.abort())
   const runTimes: number[] = []
@@ -63,7 +63,7 @@ t.test('periodic tasks that start at different times wake together', async t => 
 })
 
 t.test('a task that follows changes runs after a change, a failure, or its due time, and never otherwise', async t => {
-  const clock = new FakeClock()
+  const clock = new ManualClock()
   const changes = new Notifier(clock)
   const shutdown = new AbortController()
   const runTimes: number[] = []

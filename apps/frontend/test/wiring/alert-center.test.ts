@@ -1,12 +1,12 @@
 import type { Alert } from '@bazaar/contract'
 import t from 'tap'
-import { FakeClock } from '../../../../packages/contract/test/fake-clock.ts'
+import { ManualClock } from '../../../../packages/contract/test/manual-clock.ts'
 import { assertShape } from '../../../../test/support/assert-shape.ts'
 import { AlertCenter, alertSourceTimeoutMs, maxAlertReadMs } from '../../src/wiring/alert-center.ts'
 import { createAlert } from '../fixtures/alerts.ts'
 
 t.test('the nearest deadline comes first, then money, then the servers', async t => {
-  const center = new AlertCenter({ clock: new FakeClock(), warn: t.fail })
+  const center = new AlertCenter({ clock: new ManualClock(), warn: t.fail })
   const dispute = createAlert('dispute', { deadline: '2027-03-10T00:00:00.000Z' })
   const withdrawal = createAlert('withdrawal', { deadline: '2027-03-15T00:00:00.000Z' })
   center.addSource(() => [createAlert('backup-missing'), withdrawal])
@@ -17,7 +17,7 @@ t.test('the nearest deadline comes first, then money, then the servers', async t
 })
 
 t.test('a source that hangs or fails keeps its last alerts, and delays the list only once', async t => {
-  const clock = new FakeClock()
+  const clock = new ManualClock()
   const warnings: string[] = []
   const center = new AlertCenter({ clock, warn: message => warnings.push(message) })
   let read = async () => [createAlert('dispute')]
@@ -50,7 +50,7 @@ t.test('a source that hangs or fails keeps its last alerts, and delays the list 
 })
 
 t.test('a read that never ends is logged and replaced, and its late result is ignored', async t => {
-  const clock = new FakeClock()
+  const clock = new ManualClock()
   const warnings: string[] = []
   const center = new AlertCenter({ clock, warn: message => warnings.push(message) })
   const hung = Promise.withResolvers<Alert[]>()

@@ -7,7 +7,7 @@ import { decodeLogLine, encodeLogEvent, encodeLogLine, nextOrderNumberAfterDataL
 import type { Message } from '@bazaar/raft'
 import { unknownVote } from '@bazaar/raft'
 import t, { type Test } from 'tap'
-import { FakeClock } from '../../../../packages/contract/test/fake-clock.ts'
+import { ManualClock } from '../../../../packages/contract/test/manual-clock.ts'
 import { assertShape } from '../../../../test/support/assert-shape.ts'
 import { SyncTracker } from '../../../../test/support/sync-tracker.ts'
 import { createTempDirectory } from '../../../../test/support/temp-directory.ts'
@@ -289,7 +289,7 @@ t.test('a vote is synced before it is sent', async t => {
     async releaseLock() {},
   }
   const membership = { id: 1, members: [1, 2, 3], getMemberName: String }
-  const deps = { transport, clock: new FakeClock(), random: () => 0.5, onFatalError: stateAtVote.reject }
+  const deps = { transport, clock: new ManualClock(), random: () => 0.5, onFatalError: stateAtVote.reject }
   const log = new RaftLog({ ...membership, ...files, ...deps })
   await log.start()
 

@@ -3,7 +3,7 @@ import { createServer, type IncomingMessage, request, type ServerResponse } from
 import { join } from 'node:path'
 import { encodeLogEvent, systemClock } from '@bazaar/contract'
 import t, { type Test } from 'tap'
-import { FakeClock } from '../../../../packages/contract/test/fake-clock.ts'
+import { ManualClock } from '../../../../packages/contract/test/manual-clock.ts'
 import { createTempDirectory } from '../../../../test/support/temp-directory.ts'
 import { waitFor } from '../../../../test/support/wait.ts'
 import { realDisk } from '../../src/log/disk.ts'
@@ -131,7 +131,7 @@ t.test('a new subscriber gets new lines even if the previous one left while a fl
     getBatchEnd: (_: number, to: number) => to,
     readLines: (_: number, to: number) => Buffer.from(`${to}\n`),
   }
-  const clock = new FakeClock()
+  const clock = new ManualClock()
   const feed = new LogFeed(log, clock)
   const sent: string[] = []
 
@@ -160,7 +160,7 @@ t.test('a new subscriber gets new lines even if the previous one left while a fl
 
 t.test('a stalled replica sends what it has, and then ends its streams instead of sending heartbeats', async t => {
   const log = { appliedIndex: 1, isStalled: false, getBatchEnd: () => 1, readLines: () => Buffer.from('line\n') }
-  const clock = new FakeClock()
+  const clock = new ManualClock()
   const feed = new LogFeed(log, clock)
   const sent: string[] = []
   const methods = { write: (bytes: Buffer) => sent.push(String(bytes)), end: () => sent.push('end') }

@@ -1,9 +1,9 @@
 import t from 'tap'
-import { FakeClock } from '../../../../packages/contract/test/fake-clock.ts'
+import { ManualClock } from '../../../../packages/contract/test/manual-clock.ts'
 import { ForwardingDuty } from '../../src/postgres-log/forwarding/forwarding-duty.ts'
 
 t.test('a trial needs a connection for every channel, and leaves them to the leader in between', async t => {
-  const clock = new FakeClock()
+  const clock = new ManualClock()
   const pool = { size: 1, used: new Set() }
   const createChannel = (name: string) => ({
     failure: null,

@@ -1,10 +1,10 @@
 import { newestFormat } from '@bazaar/client'
 import t from 'tap'
-import { FakeClock } from '../../../../packages/contract/test/fake-clock.ts'
+import { ManualClock } from '../../../../packages/contract/test/manual-clock.ts'
 import { formatLeaseMs, restartGraceMs, SessionFormats } from '../../src/postgres-log/log/session-formats.ts'
 
 t.test('a kept format counts as known only once no leader relies on an earlier announcement', async t => {
-  const clock = new FakeClock()
+  const clock = new ManualClock()
   const session = { isOpen: true, query: async () => ({ rows: [[newestFormat, 2]] }) } as never
   const leader = new SessionFormats('order-1', clock, () => newestFormat)
   const keeper = new SessionFormats('order-2', clock, () => 6)
@@ -18,7 +18,7 @@ t.test('a kept format counts as known only once no leader relies on an earlier a
 })
 
 t.test('a replica holds back the format while it restarts, but not once it is upgraded or gone', async t => {
-  const clock = new FakeClock()
+  const clock = new ManualClock()
   const leader = new SessionFormats('order-1', clock, () => 7)
   const read = async (format: number, replicaCount: number) => {
     await leader.readAnnouncements({ query: async () => ({ rows: [[format, replicaCount]] }) } as never)

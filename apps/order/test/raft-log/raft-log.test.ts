@@ -4,7 +4,7 @@ import { newestFormat } from '@bazaar/client'
 import { type Clock, encodeLogEvent, LineCursor, systemClock } from '@bazaar/contract'
 import type { Message } from '@bazaar/raft'
 import t from 'tap'
-import { FakeClock } from '../../../../packages/contract/test/fake-clock.ts'
+import { ManualClock } from '../../../../packages/contract/test/manual-clock.ts'
 import { assertShape } from '../../../../test/support/assert-shape.ts'
 import { createTempDirectory } from '../../../../test/support/temp-directory.ts'
 import { waitFor } from '../../../../test/support/wait.ts'
@@ -355,7 +355,7 @@ t.test('ticks are counted on demand, and the replica only wakes up when one is d
 /** Replicas in memory, on a fake clock, once they have elected a leader. */
 async function startMemoryCluster(replicaCount = 3) {
   const members = Array.from({ length: replicaCount }, (_, index) => index + 1)
-  const clock = new FakeClock()
+  const clock = new ManualClock()
   const transports = members.map(() => createRecordingTransport().transport)
   const sentBytes: number[] = []
 

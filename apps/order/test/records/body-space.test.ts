@@ -1,12 +1,12 @@
 import t from 'tap'
-import { FakeClock, flushPromises } from '../../../../packages/contract/test/fake-clock.ts'
+import { flushPromises, ManualClock } from '../../../../packages/contract/test/manual-clock.ts'
 import { DiskShortage } from '../../src/log/disk-shortage.ts'
 import { BodySpace, failedWriteMemoryMs, measureIntervalMs } from '../../src/records/body-space.ts'
 
 const { none, largeBodies, allBodies } = DiskShortage
 
 function setUp() {
-  const clock = new FakeClock()
+  const clock = new ManualClock()
   const disk = { freeBytes: 2 ** 30, totalBytes: 16 * 2 ** 30 }
   return { clock, disk, space: new BodySpace({ getDiskSpace: async () => disk }, clock) }
 }

@@ -6,7 +6,7 @@ import { BazaarError, bodyLostCause, bodySaltBytes, maxRecordBodyBytes, sleep } 
 import { hashBody } from '@bazaar/data-directory'
 import * as fc from 'fast-check'
 import t, { type Test } from 'tap'
-import { flushPromises } from '../../../../packages/contract/test/fake-clock.ts'
+import { flushPromises } from '../../../../packages/contract/test/manual-clock.ts'
 import { getModelRuns } from '../../../../test/support/model-runs.ts'
 import { createTempDirectory } from '../../../../test/support/temp-directory.ts'
 import { openBodyDirectory } from '../../src/records/body-directory.ts'

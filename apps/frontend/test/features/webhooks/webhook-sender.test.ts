@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { readLocalWebhooks, type StoredWebhook, updateLocalWebhooks } from '@bazaar/data-directory'
 import t, { type Test } from 'tap'
-import { flushPromises } from '../../../../../packages/contract/test/fake-clock.ts'
+import { flushPromises } from '../../../../../packages/contract/test/manual-clock.ts'
 import { createTempDirectory } from '../../../../../test/support/temp-directory.ts'
 import { WebhookSender } from '../../../src/features/webhooks/sender.ts'
 

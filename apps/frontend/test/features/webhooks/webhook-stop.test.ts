@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net'
 import { recordPaths, systemClock } from '@bazaar/contract'
 import { updateLocalWebhooks } from '@bazaar/data-directory'
 import t, { type Test } from 'tap'
-import { FakeClock, flushPromises } from '../../../../../packages/contract/test/fake-clock.ts'
+import { flushPromises, ManualClock } from '../../../../../packages/contract/test/manual-clock.ts'
 import { createTempDirectory } from '../../../../../test/support/temp-directory.ts'
 import { waitFor } from '../../../../../test/support/wait.ts'
 import { WebhookDispatcher } from '../../../src/features/webhooks/dispatcher.ts'
@@ -44,7 +44,7 @@ async function startDelivering(t: Test) {
     hasIntegrations: async () => true,
   } as never)
 
-  const clock = new FakeClock()
+  const clock = new ManualClock()
   const [shutdown, shutdownDeadline] = [new AbortController(), new AbortController()]
   const dispatcher = new WebhookDispatcher({
     ...common,

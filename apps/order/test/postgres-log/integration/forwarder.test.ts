@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto'
 import { BazaarError, Notifier } from '@bazaar/contract'
 import pg from 'pg'
 import t, { type Test } from 'tap'
-import { FakeClock } from '../../../../../packages/contract/test/fake-clock.ts'
+import { ManualClock } from '../../../../../packages/contract/test/manual-clock.ts'
 import { postgresSkipReason, ReplicatedPostgresServer } from '../../../../../test/support/postgres.ts'
 import { waitFor } from '../../../../../test/support/wait.ts'
 import { LazySession, type SessionPurpose } from '../../../src/postgres-log/database/lazy-session.ts'
@@ -26,7 +26,7 @@ const echo = async (request: Buffer) => ({ text: request.toString().trim() })
 
 /** The clock stands still, so nothing polls or times out unless the test advances it. */
 async function start(t: Test, role: 'leader' | 'sender', purpose: SessionPurpose, execute = echo, url = server.url) {
-  const clock = new FakeClock()
+  const clock = new ManualClock()
   const isLeader = role === 'leader'
   const log = {
     leadership: { isLeader, leader: isLeader ? 'order-1' : 'elsewhere', term: 1 },

@@ -1,7 +1,7 @@
 import { BazaarError, Command, type ErrorReason, storeKeyPrefix } from '@bazaar/contract'
 import { createValidator } from '@bazaar/service'
 import t from 'tap'
-import { FakeClock } from '../../../../../../packages/contract/test/fake-clock.ts'
+import { ManualClock } from '../../../../../../packages/contract/test/manual-clock.ts'
 import { asJson } from '../../../../../../test/support/as-json.ts'
 import { BuyerOrders } from '../../../../src/features/online-store/checkout/buyer-orders.ts'
 import { Checkout, type CheckoutRequest } from '../../../../src/features/online-store/checkout/checkout.ts'
@@ -84,7 +84,7 @@ function setUpCheckout(overrides: Overrides = {}) {
     catchUp: { isDone: true, waitUntilDone: async () => true },
     rebuilder: { isOwed: () => false },
     positions: { hasNewDataLoss: async () => false },
-    clock: new FakeClock(),
+    clock: new ManualClock(),
     wallClock: () => 1000,
     isJobRunner: () => false,
     ...overrides.deps,

@@ -1,6 +1,6 @@
 import { dayMs } from '@bazaar/contract'
 import t from 'tap'
-import { FakeClock } from '../../../../../../packages/contract/test/fake-clock.ts'
+import { ManualClock } from '../../../../../../packages/contract/test/manual-clock.ts'
 import { CatchUp } from '../../../../src/features/online-store/payments/catch-up.ts'
 import { OrderJobs } from '../../../../src/features/online-store/payments/order-jobs.ts'
 import { OrderRebuilder } from '../../../../src/features/online-store/payments/order-rebuilder.ts'
@@ -11,7 +11,7 @@ import { FakeRecords } from '../../../fixtures/fake-records.ts'
 /** Creates the jobs of a store with an order for each payment, numbered from 1. Their effects are listed in `steps`. */
 function setUpJobs(payments: (object | undefined)[], isTest = false) {
   const steps: string[] = []
-  const clock = new FakeClock()
+  const clock = new ManualClock()
   const orders = payments.map((payment, offset) => ({
     number: offset + 1,
     index: 1,

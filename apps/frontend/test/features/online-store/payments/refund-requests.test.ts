@@ -1,6 +1,6 @@
 import { BazaarError, type PaymentUpdate } from '@bazaar/contract'
 import t from 'tap'
-import { FakeClock } from '../../../../../../packages/contract/test/fake-clock.ts'
+import { ManualClock } from '../../../../../../packages/contract/test/manual-clock.ts'
 import { fromMinorUnits, toMinorUnits } from '../../../../src/features/online-store/payments/amounts.ts'
 import { type RefundRequest, Refunds } from '../../../../src/features/online-store/payments/refunds.ts'
 
@@ -13,7 +13,7 @@ type OnError = (error: Error) => void
 
 /** Requests a refund of an order for which 20 were paid. `result` gets what was written, and the error's reason. */
 function startRefund({ order, payment, account, settled, orders, deps, ...request }: Scenario, onError?: OnError) {
-  const clock = new FakeClock()
+  const clock = new ManualClock()
   const current = {
     number: 7,
     state: 'placed',

@@ -1,7 +1,7 @@
 /** The settler with a real order log. `settlement.test.ts` has its single decisions. */
 import { BazaarError, type LoggedOrder, type OrderPayment, systemClock } from '@bazaar/contract'
 import t from 'tap'
-import { flushPromises } from '../../../../../../packages/contract/test/fake-clock.ts'
+import { flushPromises } from '../../../../../../packages/contract/test/manual-clock.ts'
 import { createShop, dayMs } from '../../../../../../test/support/store/refund-sequences/shop.ts'
 import type { StoreOrder } from '../../../../src/features/online-store/payments/settlement-types.ts'
 import { Settler } from '../../../../src/features/online-store/payments/settler.ts'

@@ -1,6 +1,6 @@
 import { setImmediate } from 'node:timers/promises'
 import t from 'tap'
-import { FakeClock } from '../../../../../../packages/contract/test/fake-clock.ts'
+import { ManualClock } from '../../../../../../packages/contract/test/manual-clock.ts'
 import { SessionCache } from '../../../../src/features/online-store/checkout/session-cache.ts'
 import { settleConcurrently } from '../../../../src/features/online-store/payments/concurrency.ts'
 import { getPollIntervalMs } from '../../../../src/features/online-store/payments/event-feed.ts'
@@ -141,7 +141,7 @@ t.test('looking at the alerts tests the API key after a minute away, at most 24 
 t.test(
   'requests are spaced out, urgent ones go first, the longest backoff counts, and the queue is limited',
   async t => {
-    const clock = new FakeClock()
+    const clock = new ManualClock()
     const limiter = new StripeRateLimiter(clock)
     const startTimes = [false, false, true].map(isUrgent => limiter.waitForTurn(isUrgent).then(() => clock.now()))
     limiter.backOff(1000)
