@@ -19,7 +19,8 @@ const buy = (server: TestShop, key: string) =>
 const waitForStock = (server: TestShop, quantity: number) =>
   waitFor(`a stock of ${quantity}`, async () => (await server.getStock('Tux').catch(() => null)) === quantity)
 
-const findAlert = async (server: TestShop) => (await server.listAlerts()).find(({ kind }) => kind === 'orders-lost')
+const findAlert = async (server: TestShop) =>
+  (await server.listAlertsExceptMissingBackup()).find(({ kind }) => kind === 'orders-lost')
 const waitForAlert = (server: TestShop, numbers: string) =>
   waitFor(`an alert about ${numbers}`, async () => {
     const alert = await findAlert(server).catch(() => undefined)

@@ -435,7 +435,7 @@ t.test('a buyer withdraws from two items one after the other, and their words st
   await getButton(admin, 'Choose items to refund').waitFor()
   await getButton(admin, 'Mark as resolved').click()
 
-  const findAlert = async () => (await store.listAlerts()).find(({ order }) => order === number)
+  const findAlert = async () => (await store.listAlertsExceptMissingBackup()).find(({ order }) => order === number)
   await waitFor('the alert to end', async () => (await findAlert()) === undefined)
 
   const second = { page: sessionId, items: 'The warped one' }

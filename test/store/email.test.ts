@@ -55,7 +55,7 @@ async function readBacklogAge(): Promise<number> {
 }
 
 async function listEmailAlerts() {
-  return (await store.listAlerts()).filter(({ kind }) => kind === 'email-failed')
+  return (await store.listAlertsExceptMissingBackup()).filter(({ kind }) => kind === 'email-failed')
 }
 
 async function waitForNoEmailAlerts(): Promise<void> {

@@ -76,12 +76,12 @@ t.test("the seller sees Stripe's reason for rejecting checkouts, until one works
   const { error } = await tryCheckout(store, cart)
   t.equal(error.reason, 'PAYMENT_DOWN')
   t.notMatch(error.message, 'activated')
-  assertShape(t, await store.listAlerts(), [{ kind: 'checkout-rejected', message: /not activated/ }])
+  assertShape(t, await store.listAlertsExceptMissingBackup(), [{ kind: 'checkout-rejected', message: /not activated/ }])
   t.equal(await store.getStock(name), 1)
 
   stripe.rule = null
   await buy(store, stripe, cart)
-  t.strictSame(await store.listAlerts(), [])
+  t.strictSame(await store.listAlertsExceptMissingBackup(), [])
 })
 
 t.test('a checkout without a key learns its key from a 503, so that a retry reserves nothing more', async t => {
@@ -124,7 +124,7 @@ t.test('a stopping frontend answers a refund and a checkout that still wait for 
   await store.waitForOrder(number, 'to be refunded', order => order.refunded === 5)
   t.equal(getRefundedCents(stripe, page), 500)
   t.equal(await store.getStock(name), 1)
-  t.strictSame(await store.listAlerts(), [])
+  t.strictSame(await store.listAlertsExceptMissingBackup(), [])
 })
 
 t.test('a cart that is too cheap or too long gets a message that says so', async t => {
@@ -134,7 +134,7 @@ t.test('a cart that is too cheap or too long gets a message that says so', async
     message: /minimum/,
   })
   t.equal(await store.getStock(name), 1)
-  t.strictSame(await store.listAlerts(), [])
+  t.strictSame(await store.listAlertsExceptMissingBackup(), [])
 
   const lines = Array.from({ length: 101 }, (_, index) => ({ name: `CD-${index}`, quantity: 1 }))
   assertShape(t, (await tryCheckout(store, { lines })).error, { reason: 'INVALID', message: /100 different products/ })
@@ -197,7 +197,9 @@ t.test('a payment for an order that the owner has just canceled is refunded, wit
   await store.waitForOrder(number, 'to be refunded', ({ refunded }) => refunded === 33.9)
   t.equal(getRefundedCents(stripe, page), 3390)
   t.equal((await getBuyerOrder(store, page)).state, 'refunded')
-  t.hasStrict(await store.listAlerts(), [{ kind: 'payment-mismatch', cause: 'late-payment', order: number }])
+  t.hasStrict(await store.listAlertsExceptMissingBackup(), [
+    { kind: 'payment-mismatch', cause: 'late-payment', order: number },
+  ])
 })
 
 t.test('items stay reserved during a bank debit, and are restocked if it fails', async t => {
@@ -242,7 +244,7 @@ t.test('staff can mark an order as paid, and its buyer then cannot pay again', a
   t.equal((await store.refund(number, { total: 1 })).error.reason, 'ORDER_NOT_FOUND')
 
   await store.reconcile()
-  t.notOk((await store.listAlerts()).some(({ order }) => order === number))
+  t.notOk((await store.listAlertsExceptMissingBackup()).some(({ order }) => order === number))
 })
 
 t.test('a buyer gets a confirmation in their language, withdraws, and gets a receipt', async t => {

@@ -42,7 +42,8 @@ t.test('behind nginx with only proxy_pass', { skip: getProxySkipReason('nginx') 
     return JSON.parse(await send('/checkout', body, { 'idempotency-key': randomUUID() }))
   }
 
-  const listProxyAlerts = async () => (await store.listAlerts()).filter(({ kind }) => kind === 'proxy-misconfigured')
+  const listProxyAlerts = async () =>
+    (await store.listAlertsExceptMissingBackup()).filter(({ kind }) => kind === 'proxy-misconfigured')
 
   await t.test('without --public-url, the failed checkout and an alert name the fix', async t => {
     t.strictSame(await listProxyAlerts(), [])

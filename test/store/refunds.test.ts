@@ -141,13 +141,13 @@ t.test('a refund that waits for the balance has an alert, and counts once it suc
   t.hasStrict((await store.refund(number, { total: 10 })).data, { refunded: 0, payment: { pendingRefunds: 10 } })
   await store.refund(number, { total: 10 })
   t.equal(getRefundedCents(stripe, page), 1000, "it isn't sent again in the meantime")
-  await waitFor('the alert', async () => (await store.listAlerts()).length > 0)
-  assertShape(t, await store.listAlerts(), [{ kind: 'balance-low', detail: `#${number}` }])
+  await waitFor('the alert', async () => (await store.listAlertsExceptMissingBackup()).length > 0)
+  assertShape(t, await store.listAlertsExceptMissingBackup(), [{ kind: 'balance-low', detail: `#${number}` }])
 
   stripe.finishRefund(getLastRefundId())
   await store.reconcile()
   t.hasStrict(await store.getOrder(number), { refunded: 10, payment: { pendingRefunds: undefined } })
-  t.strictSame(await store.listAlerts(), [])
+  t.strictSame(await store.listAlertsExceptMissingBackup(), [])
 })
 
 t.test('a refund that fails later no longer counts, and has an alert until it is replaced', async t => {
@@ -159,13 +159,13 @@ t.test('a refund that fails later no longer counts, and has an alert until it is
   await store.reconcile()
   t.equal((await store.getOrder(number)).refunded, 0)
   t.equal((await store.getSales()).refunded, before.refunded)
-  assertShape(t, await store.listAlerts(), [
+  assertShape(t, await store.listAlertsExceptMissingBackup(), [
     { kind: 'refund-failed', order: number, message: /expired_or_canceled_card/ },
   ])
 
   t.equal((await store.refund(number, { total: 10 })).data.refunded, 10)
   t.equal(getRefundedCents(stripe, page), 1000)
-  t.strictSame(await store.listAlerts(), [])
+  t.strictSame(await store.listAlertsExceptMissingBackup(), [])
 })
 
 t.test("a full refund in Stripe's Dashboard cancels the order", async t => {
@@ -183,7 +183,7 @@ t.test('a dispute blocks shipping and refunds until it is won', async t => {
   const dispute = stripe.openDispute(page)
   await store.reconcile()
   t.equal((await store.getOrder(number)).data?.dispute, 'fraudulent')
-  t.hasStrict(await store.listAlerts(), [{ kind: 'dispute', order: number }])
+  t.hasStrict(await store.listAlertsExceptMissingBackup(), [{ kind: 'dispute', order: number }])
 
   await store.requestOrThrow('PATCH', `/orders/${number}`, { data: { dispute: null } })
   t.equal((await pack()).error.reason, 'WRONG_STATE', 'even if a client removes it from `data`')
@@ -191,7 +191,7 @@ t.test('a dispute blocks shipping and refunds until it is won', async t => {
 
   stripe.closeDispute(dispute.id, 'won')
   await store.reconcile()
-  t.strictSame(await store.listAlerts(), [])
+  t.strictSame(await store.listAlertsExceptMissingBackup(), [])
   t.equal((await pack()).status, 200)
 })
 

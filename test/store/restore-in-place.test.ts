@@ -50,7 +50,9 @@ for (const [index, [way, getOptions]] of Object.entries(ways).entries()) {
     if (index === 0) stripe.rule = () => refusal(401, 'Invalid API key.')
     await store.up()
     if (index === 0) {
-      await waitFor('the alert', async () => (await store.listAlerts()).some(({ cause }) => cause === 'catching-up'))
+      await waitFor('the alert', async () =>
+        (await store.listAlertsExceptMissingBackup()).some(({ cause }) => cause === 'catching-up'),
+      )
       t.equal((await tryCheckout(store, paid.cart)).error.reason, 'PAYMENT_DOWN')
       stripe.rule = null
       await store.reconcile()
@@ -65,7 +67,7 @@ for (const [index, [way, getOptions]] of Object.entries(ways).entries()) {
     await store.reconcile()
     const order = await store.getOrder((await getBuyerOrder(store, debit.page)).number)
     t.hasStrict(order, { state: 'placed', packed: false, reference: String(debit.number), total: debit.total })
-    t.notOk((await store.listAlerts()).some(({ kind }) => kind === 'checkout-rejected'))
+    t.notOk((await store.listAlertsExceptMissingBackup()).some(({ kind }) => kind === 'checkout-rejected'))
   })
 }
 

@@ -57,7 +57,7 @@ t.test('a restored shop neither sells nor writes to Stripe until its owner confi
   t.hasStrict(await restored.getOrder(inPerson.number), { refundsByMethod: { cash: 5 } })
 
   t.hasStrict(await restored.requestOrThrow('PUT', '/store', { key: liveKey }), { state: 'closed', isCopy: true })
-  t.hasStrict(await restored.listAlerts(), [{ kind: 'paused' }])
+  t.hasStrict(await restored.listAlertsExceptMissingBackup(), [{ kind: 'paused' }])
   t.equal((await tryCheckout(restored, record.cart)).error.reason, 'STORE_CLOSED')
   t.equal((await restored.request('POST', '/store/reconcile', {})).error.reason, 'STORE_CLOSED')
 
@@ -79,7 +79,7 @@ t.test('once confirmed, it rebuilds the paid orders that it lost, and expires or
   t.hasStrict(await restored.getOrder(number), expected)
   t.equal(await restored.getStock(record.name), 4)
 
-  const alert = (await restored.listAlerts()).find(({ order }) => order === number)
+  const alert = (await restored.listAlertsExceptMissingBackup()).find(({ order }) => order === number)
   assertShape(t, alert, { kind: 'payment-mismatch', message: /may already have shipped.*1 × Second pressing$/ })
   await restored.requestOrThrow('PATCH', `/orders/${number}`, { packed: true })
 
@@ -89,7 +89,8 @@ t.test('once confirmed, it rebuilds the paid orders that it lost, and expires or
 
 t.test('a lost order without stock has an alert until the seller restocks, and is never refunded', async t => {
   const message = new RegExp(`order ${lostWithoutStock.number}, which was lost and can't be rebuilt`)
-  const listAlerts = async () => (await restored.listAlerts()).filter(({ cause }) => cause !== 'late-payment')
+  const listAlerts = async () =>
+    (await restored.listAlertsExceptMissingBackup()).filter(({ cause }) => cause !== 'late-payment')
   assertShape(t, await listAlerts(), [{ kind: 'payment-mismatch', message }])
 
   await restored.requestOrThrow('POST', `/products/${poster.name}/stock`, { quantity: 1 })

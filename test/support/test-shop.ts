@@ -258,8 +258,8 @@ export class TestShop {
     return this.request('GET', '/sales?from=2020-01-01&to=2099-12-31')
   }
 
-  /** Leaves out the missing backup, which every store has once it has an order. */
-  async listAlerts(): Promise<Alert[]> {
+  /** Every store has an alert about a missing backup once it has an order. */
+  async listAlertsExceptMissingBackup(): Promise<Alert[]> {
     const alerts: Alert[] = await this.requestOrThrow('GET', '/alerts')
     return alerts.filter(({ kind }) => kind !== 'backup-missing')
   }

@@ -86,7 +86,7 @@ t.test("a withdrawal shows its buyer's name as text, its deadline and its refund
   await owner.getByRole('dialog').getByRole('button', { name: 'Cancel' }).click()
   await owner.getByRole('button', { name: 'Mark as resolved' }).click()
   await owner.getByText('Withdrawal marked as resolved.').waitFor()
-  await waitFor('the alert to end', async () => (await store.listAlerts()).length === 0)
+  await waitFor('the alert to end', async () => (await store.listAlertsExceptMissingBackup()).length === 0)
 
   const { token } = await store.requestOrThrow('POST', '/tokens', { name: 'counter', may: ['stock'] })
   const staff = await openHome(t, token)

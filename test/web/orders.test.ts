@@ -50,7 +50,9 @@ await store.refund(failed.number, { total: 10 })
 stripe.failRefund(stripe.all('refund')[0]?.id ?? '')
 const dispute = stripe.openDispute(disputed.page)
 await store.reconcile()
-await waitFor('the bounce', async () => (await store.listAlerts()).some(({ kind }) => kind === 'email-failed'))
+await waitFor('the bounce', async () =>
+  (await store.listAlertsExceptMissingBackup()).some(({ kind }) => kind === 'email-failed'),
+)
 
 const browser = await launchBrowser()
 const signInUrl = `${store.url}/shop#token=${store.adminToken}`
