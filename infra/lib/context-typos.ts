@@ -1,5 +1,5 @@
 import { contextKeyDescriptions } from '@bazaar/cli/deploy'
-import { isWithinEditDistance } from '@bazaar/cli/terminal'
+import { isWithinEditDistance } from '@bazaar/terminal'
 
 const knownKeys = Object.keys(contextKeyDescriptions)
 

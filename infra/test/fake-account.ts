@@ -12,7 +12,7 @@ export const zone = 'us-east-1a'
 
 let current: FakeAccount
 
-await mockModule(import.meta.resolve('@bazaar/cli/terminal'), {
+await mockModule(import.meta.resolve('@bazaar/terminal'), {
   promptUser: async () => current.answer,
   runProgram: async (program: string, args: string[]) => {
     const name = program.endsWith('cdk') ? 'cdk' : 'bazaar'

@@ -24,7 +24,9 @@ const allowedImports: Record<string, readonly string[]> = {
   'packages/service': ['packages/data-directory', 'packages/client', 'packages/contract'],
   'packages/web': ['packages/client', 'packages/products', 'packages/contract'],
   'packages/cluster': ['packages/data-directory', 'packages/client', 'packages/contract'],
+  'packages/terminal': ['packages/data-directory', 'packages/cluster', 'packages/contract'],
   'packages/cli': [
+    'packages/terminal',
     'packages/backup',
     'packages/data-directory',
     'packages/cluster',
@@ -50,12 +52,12 @@ const allowedImports: Record<string, readonly string[]> = {
   'packages/lab': [
     'packages/data-directory',
     'apps/order',
-    'packages/cli',
+    'packages/terminal',
     'packages/cluster',
     'packages/client',
     'packages/contract',
   ],
-  infra: ['packages/cli', 'packages/contract'],
+  infra: ['packages/cli', 'packages/terminal', 'packages/contract'],
 }
 
 const frontendRoot = 'apps/frontend/src/'

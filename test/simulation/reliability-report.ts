@@ -1,4 +1,4 @@
-import { formatCount, formatMarkdownTable } from '@bazaar/cli/terminal'
+import { formatCount, formatMarkdownTable } from '@bazaar/terminal'
 import type { Fault } from './faults.ts'
 import { maxRunsPerBug, seedCounts, slowSeedCounts } from './seeds.ts'
 

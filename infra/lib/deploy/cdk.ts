@@ -1,5 +1,5 @@
 import { delimiter, join } from 'node:path'
-import { projectRoot, runProgram } from '@bazaar/cli/terminal'
+import { projectRoot, runProgram } from '@bazaar/terminal'
 import type { Deployment } from './deployment.ts'
 import { DeployError } from './error.ts'
 

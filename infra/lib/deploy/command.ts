@@ -1,5 +1,5 @@
 import { type DeployOptions, parseDeployOptions } from '@bazaar/cli/deploy'
-import { CommandLineError, exitCodes, promptUser } from '@bazaar/cli/terminal'
+import { CommandLineError, exitCodes, promptUser } from '@bazaar/terminal'
 import { deploy } from './deploy.ts'
 import { loadDeployment } from './deployment.ts'
 import { destroy } from './destroy.ts'

@@ -1,5 +1,5 @@
-import type { promptUser } from '@bazaar/cli/terminal'
 import { formatSignInDigest, parseSignInDigest, type SignInDigest } from '@bazaar/contract'
+import type { promptUser } from '@bazaar/terminal'
 import { generateSignInCode, getSignInResourceName, saveSignInCode, toSignInDigest } from '../sign-in.ts'
 import { printSignInLink } from '../sign-in-messages.ts'
 import { type Deployment, requireInstance } from './deployment.ts'

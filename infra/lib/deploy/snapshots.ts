@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { CommandLineError, type promptUser } from '@bazaar/cli/terminal'
+import { CommandLineError, type promptUser } from '@bazaar/terminal'
 import type { AwsClient } from './aws-client.ts'
 import { deploy } from './deploy.ts'
 import { type Deployment, requireInstance } from './deployment.ts'

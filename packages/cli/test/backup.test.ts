@@ -17,6 +17,7 @@ import {
   type StoredRecord,
 } from '@bazaar/contract'
 import { hashBody, syncDirectory } from '@bazaar/data-directory'
+import { writeOutputAtomically } from '@bazaar/terminal'
 import t from 'tap'
 import { assertShape } from '../../../test/support/assert-shape.ts'
 import { SyncTracker } from '../../../test/support/sync-tracker.ts'
@@ -24,7 +25,6 @@ import { createTempDirectory } from '../../../test/support/temp-directory.ts'
 import { OverwriteGuard } from '../src/commands/backup-overwrite-guard.ts'
 import { archiveOrdersBefore } from '../src/restore/archive.ts'
 import { fillReplicaDirectories } from '../src/restore/restore-targets.ts'
-import { writeOutputAtomically } from '../src/terminal/atomic-output.ts'
 
 const file = join(createTempDirectory(), 'shop.copy')
 const salted = randomBytes(2000)

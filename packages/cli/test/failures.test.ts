@@ -5,13 +5,13 @@ import { BazaarClient, Requester } from '@bazaar/client'
 import { getOrCreateAdminToken, maxLogFileBytes } from '@bazaar/cluster'
 import { BazaarError, ConnectionError, formatRetryAdvice } from '@bazaar/contract'
 import { readReplaceableJsonFile } from '@bazaar/data-directory'
+import { formatErrorForTerminal } from '@bazaar/terminal'
 import t from 'tap'
 import { createTempDirectory } from '../../../test/support/temp-directory.ts'
 import { describeFailedUpgrade } from '../src/commands/upgrade.ts'
 import { runProductImport } from '../src/products/import-products.ts'
 import { createImportTarget } from '../src/products/import-target.ts'
 import { rotateDetachedLog } from '../src/startup/detach.ts'
-import { formatErrorForTerminal } from '../src/terminal/command.ts'
 
 t.test('a failed upgrade says that the shop is open only if it is', async t => {
   const responses = [

@@ -2,9 +2,9 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { text } from 'node:stream/consumers'
 import { socketPath } from '@bazaar/data-directory'
+import { type CommandDefinition, runCommand } from '@bazaar/terminal'
 import type { Test } from 'tap'
 import { createTempDirectory } from '../../../test/support/temp-directory.ts'
-import { type CommandDefinition, runCommand } from '../src/terminal/command.ts'
 
 /** In the shop's time zone, which is 13 hours ahead of UTC, it's already December 21. */
 const nowMs = Date.parse('2026-12-20T12:30:00Z')

@@ -1,4 +1,5 @@
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs'
+import { runCommand } from '@bazaar/terminal'
 import t from 'tap'
 import { createTempDirectory } from '../../../test/support/temp-directory.ts'
 import { hooksCommand } from '../src/commands/hooks.ts'
@@ -9,7 +10,6 @@ import { tokenCommand } from '../src/commands/token.ts'
 import { upCommand } from '../src/commands/up.ts'
 import { warnAboutOldNode } from '../src/startup/environment.ts'
 import { withDataDirectory } from '../src/startup/new-directory.ts'
-import { runCommand } from '../src/terminal/command.ts'
 
 t.test('a misspelled action or option gets the closest names, or a pointer to the help', async t => {
   for (const [command, word, advice] of [

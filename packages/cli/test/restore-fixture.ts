@@ -9,12 +9,12 @@ import { createTempDirectory } from '../../../test/support/temp-directory.ts'
 
 let current: TestRestore
 
-await mockModule(import.meta.resolve('../src/terminal/prompt.ts'), {
+await mockModule(import.meta.resolve('../../terminal/src/prompt.ts'), {
   promptUser: async () => current.answers.shift() ?? null,
 })
 await mockModule(import.meta.resolve('../src/commands/recover.ts'), { runRecovery: async () => current.recover() })
 const { restoreCommand } = await import('../src/commands/restore.ts')
-const { runCommand } = await import('../src/terminal/command.ts')
+const { runCommand } = await import('@bazaar/terminal')
 
 /** The time of a backup's entries, unless a test gives another. */
 export const longAgo = Date.UTC(2020, 0, 1)

@@ -23,16 +23,18 @@ await mockModule(import.meta.resolve('@bazaar/cluster'), {
   fetchKeptFormat: async () => 1,
   fetchLogFormat: async () => 1,
 })
-await mockModule(import.meta.resolve('../src/terminal/project-root.ts'), {
+await mockModule(import.meta.resolve('../../terminal/src/project-root.ts'), {
   projectRoot,
   requireSourceCheckout: () => {},
 })
-await mockModule(import.meta.resolve('../src/terminal/child-process.ts'), { runProgram: async () => restartExitCode })
+await mockModule(import.meta.resolve('../../terminal/src/child-process.ts'), {
+  runProgram: async () => restartExitCode,
+})
 await mockModule(import.meta.resolve('../src/commands/exchange-bundles.ts'), { exchangeBundles: () => {} })
 await mockModule(import.meta.resolve('../src/systemd/service-unit.ts'), { updateInstalledUnit: () => {} })
 await mockModule(import.meta.resolve('../src/commands/process-control.ts'), { performRollingRestart: async () => {} })
 const { upgradeCommand } = await import('../src/commands/upgrade.ts')
-const { runCommand } = await import('../src/terminal/command.ts')
+const { runCommand } = await import('@bazaar/terminal')
 
 async function upgrade(exitCode: number, ...args: string[]): Promise<void> {
   restartExitCode = exitCode

@@ -3,11 +3,11 @@ import { mkdirSync, readdirSync, readFileSync, statSync, truncateSync, writeFile
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
+import { runCommand } from '@bazaar/terminal'
 import t from 'tap'
 import { createTempDirectory } from '../../../test/support/temp-directory.ts'
 import { deployCheckCommand } from '../src/commands/deploy.ts'
 import { deployUnitsCommand } from '../src/commands/deploy-units.ts'
-import { runCommand } from '../src/terminal/index.ts'
 
 t.test('keeps the database URL out of unit files and refuses to switch storage on an existing shop', async t => {
   const directory = t.testdir({ units: {}, data: { 'order-1': {} } })

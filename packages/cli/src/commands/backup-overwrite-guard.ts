@@ -9,7 +9,7 @@ import {
   maxLogLineBytes,
   shellQuote,
 } from '@bazaar/contract'
-import { CommandLineError } from '../terminal/index.ts'
+import { CommandLineError } from '@bazaar/terminal'
 
 /** How much of an existing backup is read at a time, from its end. It holds the longest log line or trailer. */
 const readBackwardBytes = 2 * maxLogLineBytes

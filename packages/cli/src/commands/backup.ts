@@ -4,10 +4,15 @@ import { OrderClient } from '@bazaar/client'
 import { ClusterError, getProcessNames, listReplicaDirectories, readStoredReplicaCount } from '@bazaar/cluster'
 import { shellQuote } from '@bazaar/contract'
 import { lastBackupFile, pathExists, socketPath, writeFileAtomic } from '@bazaar/data-directory'
-import { writeOutputAtomically } from '../terminal/atomic-output.ts'
-import { booleanOption, defineCommand } from '../terminal/command.ts'
-import { dataOption, enterDataDirectory, resolveOutputPath } from '../terminal/options.ts'
-import { progress } from '../terminal/progress-bar.ts'
+import {
+  booleanOption,
+  dataOption,
+  defineCommand,
+  enterDataDirectory,
+  progress,
+  resolveOutputPath,
+  writeOutputAtomically,
+} from '@bazaar/terminal'
 import { OverwriteGuard } from './backup-overwrite-guard.ts'
 
 export const backupCommand = defineCommand({

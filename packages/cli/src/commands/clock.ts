@@ -1,6 +1,6 @@
 import { getTimeZoneName, toLocalDate } from '@bazaar/contract'
+import { dataOption, defineCommand, rejectConflictingOptions, stringOption } from '@bazaar/terminal'
 import { fetchShopTimeZone, withShopConnection } from '../shop/shop-connection.ts'
-import { dataOption, defineCommand, rejectConflictingOptions, stringOption } from '../terminal/index.ts'
 
 export const clockCommand = defineCommand({
   meta: {

@@ -1,9 +1,17 @@
 /** The command line of `bazaar deploy`. It is defined here, not in infra/, so that help needs no AWS tools. */
 import { shopSettings, toFlagName } from '@bazaar/contract'
-import { booleanOption, CommandLineError, parseArguments, stringOption } from '../terminal/command.ts'
-import { formatHelpSections, formatHelpTable, type HelpRow, type OptionGroups } from '../terminal/help-table.ts'
-import { parseIntegerOption } from '../terminal/options.ts'
-import { suggestName } from '../terminal/suggestion.ts'
+import {
+  booleanOption,
+  CommandLineError,
+  formatHelpSections,
+  formatHelpTable,
+  type HelpRow,
+  type OptionGroups,
+  parseArguments,
+  parseIntegerOption,
+  stringOption,
+  suggestName,
+} from '@bazaar/terminal'
 
 export type DeployOptions = ReturnType<typeof parseDeployOptions>
 

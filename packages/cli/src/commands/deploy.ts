@@ -7,11 +7,12 @@ import {
   defineCommand,
   exitCodes,
   parseDurationOption,
+  projectRoot,
+  requireSourceCheckout,
   runCommand,
   runProgram,
   stringOption,
-} from '../terminal/index.ts'
-import { projectRoot, requireSourceCheckout } from '../terminal/project-root.ts'
+} from '@bazaar/terminal'
 import { deployHelpText, parseDeployOptions } from './deploy-options.ts'
 import { deployUnitsCommand } from './deploy-units.ts'
 import { installOptionalTools } from './install.ts'

@@ -1,5 +1,4 @@
 import { maxChangesPerPage, type ProductChange } from '@bazaar/contract'
-import { withShopConnection } from '../shop/shop-connection.ts'
 import {
   alignLeft,
   booleanOption,
@@ -8,7 +7,8 @@ import {
   formatTextTable,
   parseIntegerOption,
   stringOption,
-} from '../terminal/index.ts'
+} from '@bazaar/terminal'
+import { withShopConnection } from '../shop/shop-connection.ts'
 
 export const historyCommand = defineCommand({
   meta: {

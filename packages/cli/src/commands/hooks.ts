@@ -10,10 +10,18 @@ import {
   stripUrlCredentials,
   updateLocalWebhooks,
 } from '@bazaar/data-directory'
+import {
+  booleanOption,
+  CommandLineError,
+  dataOption,
+  defineCommand,
+  enterDataDirectory,
+  parseAction,
+  parseIntegerOption,
+  stringOption,
+} from '@bazaar/terminal'
 import { withShopConnection } from '../shop/shop-connection.ts'
 import { confirmShop, describeShopPause, findShopPause } from '../shop/shop-pause.ts'
-import { booleanOption, CommandLineError, defineCommand, stringOption } from '../terminal/command.ts'
-import { dataOption, enterDataDirectory, parseAction, parseIntegerOption } from '../terminal/options.ts'
 
 /** Each webhook reads the order log separately, which costs a replica CPU time. */
 const maxWebhooks = 16

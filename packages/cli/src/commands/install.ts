@@ -1,8 +1,7 @@
 import { spawnSync } from 'node:child_process'
 import { copyFileSync, existsSync, mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { booleanOption, defineCommand } from '../terminal/command.ts'
-import { projectRoot, requireSourceCheckout } from '../terminal/project-root.ts'
+import { booleanOption, defineCommand, projectRoot, requireSourceCheckout } from '@bazaar/terminal'
 
 export const installCommand = defineCommand({
   meta: {

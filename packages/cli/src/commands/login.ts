@@ -1,4 +1,5 @@
 import { BazaarError, parsePublicUrl } from '@bazaar/contract'
+import { CommandLineError, dataOption, defineCommand, stringOption } from '@bazaar/terminal'
 import { createLocalSignInLink, createRemoteSignInLink } from '../sign-in/create-link.ts'
 import {
   introduceSignInLink,
@@ -6,8 +7,6 @@ import {
   linkLifetimeMinutes,
   type SignInLink,
 } from '../sign-in/link-text.ts'
-import { CommandLineError, defineCommand, stringOption } from '../terminal/command.ts'
-import { dataOption } from '../terminal/options.ts'
 
 export const loginCommand = defineCommand({
   meta: {

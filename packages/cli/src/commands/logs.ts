@@ -3,8 +3,8 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { connectCluster } from '@bazaar/cluster'
 import { localFilePath, pathExists } from '@bazaar/data-directory'
+import { CommandLineError, dataOption, defineCommand, enterDataDirectory } from '@bazaar/terminal'
 import { findUnitByPid } from '../systemd/systemctl.ts'
-import { CommandLineError, dataOption, defineCommand, enterDataDirectory } from '../terminal/index.ts'
 import { LogTail } from './log-tail.ts'
 
 const pollIntervalMs = 250

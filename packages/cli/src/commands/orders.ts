@@ -12,19 +12,23 @@ import {
 } from '@bazaar/contract'
 import { getDisplayZone } from '@bazaar/contract/util/days'
 import { createLocalTimeFormatter, escapeSpreadsheetText, formatCsv } from '@bazaar/products'
-import { describeHold, writeLabelFiles } from '../orders/labels.ts'
-import { importTracking, readTrackingFile } from '../orders/tracking-import.ts'
-import { fetchShopTimeZone, type ShopConnection, withShopConnection } from '../shop/shop-connection.ts'
-import { booleanOption, CommandLineError, defineCommand, stringOption } from '../terminal/command.ts'
-import { alignLeft, formatTextTable } from '../terminal/format.ts'
 import {
+  alignLeft,
+  booleanOption,
+  CommandLineError,
   dataOption,
+  defineCommand,
+  formatTextTable,
   parseChoiceOption,
   parseIntegerOption,
   rejectConflictingOptions,
   resolveOutputPath,
+  stringOption,
   writeOutput,
-} from '../terminal/options.ts'
+} from '@bazaar/terminal'
+import { describeHold, writeLabelFiles } from '../orders/labels.ts'
+import { importTracking, readTrackingFile } from '../orders/tracking-import.ts'
+import { fetchShopTimeZone, type ShopConnection, withShopConnection } from '../shop/shop-connection.ts'
 
 const defaultLimit = 50
 const maxOrderNumber = Number.MAX_SAFE_INTEGER

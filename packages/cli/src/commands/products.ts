@@ -8,21 +8,25 @@ import {
   salesLookbackDays,
 } from '@bazaar/products'
 import { selectExportedListings } from '@bazaar/products/apply'
+import {
+  alignLeft,
+  booleanOption,
+  CommandLineError,
+  dataOption,
+  defineCommand,
+  formatTextTable,
+  parseAction,
+  parseChoiceOption,
+  parseIntegerOption,
+  resolveOutputPath,
+  stringOption,
+  writeOutput,
+} from '@bazaar/terminal'
 import { fetchAllListings, fetchAllProducts } from '../products/catalog.ts'
 import { runProductImport } from '../products/import-products.ts'
 import { columnOption } from '../products/product-file.ts'
 import { fetchShopTimeZone, type ShopConnection, withShopConnection } from '../shop/shop-connection.ts'
 import { fetchShopInfo } from '../shop/shop-summary.ts'
-import { booleanOption, CommandLineError, defineCommand, stringOption } from '../terminal/command.ts'
-import { alignLeft, formatTextTable } from '../terminal/format.ts'
-import {
-  dataOption,
-  parseAction,
-  parseChoiceOption,
-  parseIntegerOption,
-  resolveOutputPath,
-  writeOutput,
-} from '../terminal/options.ts'
 
 const maxForecastDays = 365
 

@@ -2,10 +2,19 @@ import { join } from 'node:path'
 import { formatShopCommand, nodeFilePath, readStoredReplicaCount } from '@bazaar/cluster'
 import { maxReplicas } from '@bazaar/contract'
 import { pathExists } from '@bazaar/data-directory'
-import { runProgram } from '../terminal/child-process.ts'
-import { booleanOption, CommandLineError, defineCommand, exitCodes, stringOption } from '../terminal/command.ts'
-import { dataOption, enterDataDirectory, parseIntegerOption } from '../terminal/options.ts'
-import { locateGuide, projectRoot } from '../terminal/project-root.ts'
+import {
+  booleanOption,
+  CommandLineError,
+  dataOption,
+  defineCommand,
+  enterDataDirectory,
+  exitCodes,
+  locateGuide,
+  parseIntegerOption,
+  projectRoot,
+  runProgram,
+  stringOption,
+} from '@bazaar/terminal'
 
 export const recoverCommand = defineCommand({
   meta: {

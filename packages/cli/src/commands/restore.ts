@@ -5,23 +5,26 @@ import { hasStoreFiles, restoreSecrets } from '@bazaar/backup'
 import { ClusterError, formatShopCommand, prepareDataDirectory, rotateAdminToken } from '@bazaar/cluster'
 import { isDateOrTimestamp, shopSettings } from '@bazaar/contract'
 import { localFilePath, saveLocation, unconfirmedLocation } from '@bazaar/data-directory'
+import {
+  CommandLineError,
+  createSettingOptions,
+  dataOption,
+  defineCommand,
+  enterDataDirectory,
+  exitCodes,
+  onInterrupt,
+  parseIntegerOption,
+  parseSettingOptions,
+  resolveDataDirectory,
+  stringOption,
+  writeOutputAtomically,
+} from '@bazaar/terminal'
 import { legacyBackupWarning, restoreAccessSettings } from '../restore/access-settings.ts'
 import { RestoreDirectory } from '../restore/restore-directory.ts'
 import { pauseMessage } from '../restore/restore-plan.ts'
 import { type RestoreSource, resolveRestoreSource } from '../restore/restore-source.ts'
 import { type RestoredBackup, type RestoreRequest, streamBackup, withReadProgress } from '../restore/restore-stream.ts'
 import { fillDatabase, fillReplicaDirectories, type RestoreTarget } from '../restore/restore-targets.ts'
-import { writeOutputAtomically } from '../terminal/atomic-output.ts'
-import {
-  CommandLineError,
-  createSettingOptions,
-  defineCommand,
-  exitCodes,
-  parseSettingOptions,
-  stringOption,
-} from '../terminal/command.ts'
-import { dataOption, enterDataDirectory, parseIntegerOption, resolveDataDirectory } from '../terminal/options.ts'
-import { onInterrupt } from '../terminal/signals.ts'
 import { runRecovery } from './recover.ts'
 
 const maxOrderNumber = 1e12

@@ -2,10 +2,19 @@ import type { Sales } from '@bazaar/client'
 import { formatShopCommand } from '@bazaar/cluster'
 import { addDays, formatAmount, type Payment, toLocalDate } from '@bazaar/contract'
 import { exportPaymentsCsv, exportSalesCsv, listSalesAdjustments } from '@bazaar/products'
+import {
+  alignLeft,
+  booleanOption,
+  CommandLineError,
+  dataOption,
+  defineCommand,
+  formatTextTable,
+  rejectConflictingOptions,
+  resolveOutputPath,
+  stringOption,
+  writeOutput,
+} from '@bazaar/terminal'
 import { fetchShopTimeZone, type ShopConnection, withShopConnection } from '../shop/shop-connection.ts'
-import { booleanOption, CommandLineError, defineCommand, stringOption } from '../terminal/command.ts'
-import { alignLeft, formatTextTable } from '../terminal/format.ts'
-import { dataOption, rejectConflictingOptions, resolveOutputPath, writeOutput } from '../terminal/options.ts'
 
 interface DateRange {
   from: string

@@ -1,6 +1,17 @@
 import { existsSync } from 'node:fs'
 import { bazaarCommand } from '@bazaar/cluster'
 import { maxPort, toFlagName } from '@bazaar/contract'
+import {
+  type ArgumentValues,
+  booleanOption,
+  CommandLineError,
+  defineCommand,
+  enterDataDirectory,
+  parseAction,
+  parseIntegerOption,
+  shopOptionGroups,
+  stringOption,
+} from '@bazaar/terminal'
 import { parseColumnOptions } from '../products/product-file.ts'
 import { printOwnerSignInLink } from '../sign-in/create-link.ts'
 import { readSiteDomain } from '../systemd/caddy.ts'
@@ -23,15 +34,6 @@ import {
 } from '../systemd/service-options.ts'
 import { readInstalledUnit, renderServiceUnit } from '../systemd/service-unit.ts'
 import { chooseServiceUser } from '../systemd/service-user.ts'
-import {
-  type ArgumentValues,
-  booleanOption,
-  CommandLineError,
-  defineCommand,
-  stringOption,
-} from '../terminal/command.ts'
-import { shopOptionGroups } from '../terminal/help-table.ts'
-import { enterDataDirectory, parseAction, parseIntegerOption } from '../terminal/options.ts'
 import { resolveUpOptions, upCommand } from './up.ts'
 
 /** The unit sets these variables itself. The environment file has them only if someone has put them there. */

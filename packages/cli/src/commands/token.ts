@@ -21,16 +21,19 @@ import {
   socketPath,
   type TokenChange,
 } from '@bazaar/data-directory'
-import { CommandLineError, defineCommand, stringOption } from '../terminal/command.ts'
-import { alignLeft, formatTextTable } from '../terminal/format.ts'
 import {
+  alignLeft,
+  CommandLineError,
   dataOption,
+  defineCommand,
   enterDataDirectory,
+  formatTextTable,
   parseAction,
   parseChoiceOption,
   parseDurationOption,
   parseListOption,
-} from '../terminal/options.ts'
+  stringOption,
+} from '@bazaar/terminal'
 
 const actions = ['add', 'list', 'remove', 'renew'] as const
 

@@ -3,6 +3,21 @@ import { type ClusterSettings, listReplicaDirectories, type SupervisorNotice, st
 import { bazaarVersion, getCurrencyDecimals, shopSettings } from '@bazaar/contract'
 import { isClassroomShop, readKeyPairOrSaved } from '@bazaar/data-directory'
 import type { ProductFile, ReadProductsOptions, SkippedProduct } from '@bazaar/products'
+import {
+  type ArgumentValues,
+  booleanOption,
+  CommandLineError,
+  createSettingOptions,
+  dataOption,
+  defineCommand,
+  enterDataDirectory,
+  exitCodes,
+  parseSettingOptions,
+  resolveDataDirectory,
+  shopOptionGroups,
+  terminationSignals,
+  validateReplicaCount,
+} from '@bazaar/terminal'
 import { columnOption, loadColumnMappings, parseColumnOptions, saveColumnMappings } from '../products/product-file.ts'
 import { checkBackupOption } from '../startup/backup-option.ts'
 import { isLoopback, printBannerWhenReady, printStartupBanner } from '../startup/banner.ts'
@@ -13,18 +28,6 @@ import { withDataDirectory } from '../startup/new-directory.ts'
 import { reportStartupProgress } from '../startup/progress.ts'
 import { readSeedFile } from '../startup/seed-file.ts'
 import { extendStartTimeout, notifyReady } from '../systemd/notify.ts'
-import {
-  type ArgumentValues,
-  booleanOption,
-  CommandLineError,
-  createSettingOptions,
-  defineCommand,
-  exitCodes,
-  parseSettingOptions,
-} from '../terminal/command.ts'
-import { shopOptionGroups } from '../terminal/help-table.ts'
-import { dataOption, enterDataDirectory, resolveDataDirectory, validateReplicaCount } from '../terminal/options.ts'
-import { terminationSignals } from '../terminal/signals.ts'
 
 /** How many characters of output to buffer for a slow terminal. Beyond that, new log lines are dropped. */
 const maxBufferedOutput = 65_536

@@ -16,12 +16,19 @@ import {
 } from '@bazaar/cluster'
 import { BazaarError } from '@bazaar/contract'
 import { pathExists } from '@bazaar/data-directory'
+import {
+  booleanOption,
+  CommandLineError,
+  dataOption,
+  defineCommand,
+  enterDataDirectory,
+  projectRoot,
+  requireSourceCheckout,
+  runProgram,
+  stringOption,
+} from '@bazaar/terminal'
 import { updateCaddyDropIn } from '../systemd/caddy-restart.ts'
 import { updateInstalledUnit } from '../systemd/service-unit.ts'
-import { runProgram } from '../terminal/child-process.ts'
-import { booleanOption, CommandLineError, defineCommand, stringOption } from '../terminal/command.ts'
-import { dataOption, enterDataDirectory } from '../terminal/options.ts'
-import { projectRoot, requireSourceCheckout } from '../terminal/project-root.ts'
 import { exchangeBundles } from './exchange-bundles.ts'
 import { FormatLock } from './format-lock.ts'
 import { choosePnpm } from './install.ts'

@@ -1,8 +1,7 @@
 import { format, parse } from 'node:path'
 import { getHoldReason, type HoldReason, isPickup, type OrderWithBuyer } from '@bazaar/contract'
 import { formatLabelsCsv, formatTruncatedList, selectLabelOrders, splitLabelFiles } from '@bazaar/products'
-import { writeOutputAtomically } from '../terminal/atomic-output.ts'
-import { pluralize } from '../terminal/format.ts'
+import { pluralize, writeOutputAtomically } from '@bazaar/terminal'
 
 const holdLabels: Readonly<Record<HoldReason, string>> = {
   withdrawn: 'withdrawn',

@@ -3,7 +3,7 @@ import { buffer } from 'node:stream/consumers'
 import type { BazaarClient } from '@bazaar/client'
 import { BazaarError, type OrderWithBuyer } from '@bazaar/contract'
 import { parseTrackingFile, planTracking, type TrackingFile, type TrackingPlan } from '@bazaar/products'
-import { alignLeft, formatTextTable, pluralize } from '../terminal/format.ts'
+import { alignLeft, formatTextTable, pluralize } from '@bazaar/terminal'
 
 /** What became of a row. Only `skipped` needs the seller's attention. */
 interface RowOutcome {

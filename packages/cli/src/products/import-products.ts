@@ -17,10 +17,9 @@ import {
   listImageHosts,
   reuseImportedImages,
 } from '@bazaar/products/apply'
+import { CommandLineError, exitCodes, promptUser } from '@bazaar/terminal'
 import type { ShopConnection } from '../shop/shop-connection.ts'
 import { fetchShopInfo } from '../shop/shop-summary.ts'
-import { CommandLineError, exitCodes } from '../terminal/command.ts'
-import { promptUser } from '../terminal/prompt.ts'
 import { fetchAllListings, fetchAllProducts, fetchArchivedProducts } from './catalog.ts'
 import { createImportTarget } from './import-target.ts'
 import { loadColumnMappings, parseColumnOptions, readProductFile, saveColumnMappings } from './product-file.ts'

@@ -12,7 +12,7 @@ import {
   readProducts,
   type SavedColumnMappings,
 } from '@bazaar/products'
-import { CommandLineError } from '../terminal/command.ts'
+import { CommandLineError } from '@bazaar/terminal'
 
 const maxFileBytes = 128 * 1024 * 1024
 

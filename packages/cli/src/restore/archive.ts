@@ -18,7 +18,7 @@ import {
   ShopTimeline,
   startOfDay,
 } from '@bazaar/contract'
-import { CommandLineError } from '../terminal/index.ts'
+import { CommandLineError } from '@bazaar/terminal'
 import { copyBodiesWithoutArchivedBuyers, withReplacedBody } from './archived-buyers.ts'
 
 /** Orders younger than this stay in the log, because a client may still retry them with the same idempotency key. */

@@ -1,5 +1,5 @@
 import { DestinationError, parseDestination, parseS3Settings, readS3Variables, type S3Config } from '@bazaar/backup'
-import { promptUser } from '../terminal/prompt.ts'
+import { promptUser } from '@bazaar/terminal'
 
 /** Reads the bucket's settings from variables. On a terminal, it asks for missing ones, because sudo drops them. */
 export async function resolveBucket(url: string): Promise<S3Config> {

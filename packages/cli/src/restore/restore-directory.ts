@@ -2,8 +2,8 @@ import { execFileSync } from 'node:child_process'
 import { readdirSync, rmdirSync, rmSync, statSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { localFilePath, localFiles, pathExists } from '@bazaar/data-directory'
+import { CommandLineError } from '@bazaar/terminal'
 import { findInstalledUnit } from '../systemd/service-unit.ts'
-import { CommandLineError } from '../terminal/index.ts'
 
 /** The data directory of a restore. It remembers what was there before, so that a failure leaves nothing behind. */
 export class RestoreDirectory {

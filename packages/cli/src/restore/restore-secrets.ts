@@ -8,7 +8,7 @@ import {
 } from '@bazaar/backup'
 import { bodySaltBytes, recordPaths, type StoredRecord } from '@bazaar/contract'
 import { decryptWithToken, minBackupTokenLength } from '@bazaar/data-directory'
-import { promptUser } from '../terminal/prompt.ts'
+import { promptUser } from '@bazaar/terminal'
 
 /** This much of each body is kept. It covers a whole wrapped key, and the key ID with which a secret starts. */
 const bodyHeadBytes = 96

@@ -13,9 +13,7 @@ import {
   type StoredBackup,
 } from '@bazaar/backup'
 import { shellQuote } from '@bazaar/contract'
-import { alignLeft, formatCount, formatTextTable } from '../terminal/format.ts'
-import { CommandLineError } from '../terminal/index.ts'
-import { promptUser } from '../terminal/prompt.ts'
+import { alignLeft, CommandLineError, formatCount, formatTextTable, promptUser } from '@bazaar/terminal'
 import { findNewestCandidates, findPreviousBackup } from './backup-order.ts'
 import { promptForRegion, resolveBucket } from './bucket-prompts.ts'
 

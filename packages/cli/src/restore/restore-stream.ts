@@ -10,7 +10,7 @@ import {
   UnusableBackupError,
 } from '@bazaar/backup'
 import { localFilePath, pathExists } from '@bazaar/data-directory'
-import { progress } from '../terminal/progress-bar.ts'
+import { progress } from '@bazaar/terminal'
 import { archiveOrdersBefore } from './archive.ts'
 import { planRestore } from './restore-plan.ts'
 import { BackupSecretsCheck } from './restore-secrets.ts'

@@ -7,9 +7,7 @@ import { text } from 'node:stream/consumers'
 import type { BackupSink } from '@bazaar/backup'
 import { getProcessNames } from '@bazaar/cluster'
 import { bodiesDirectoryPath, encodeBodyLine, localFilePath, pathExists, syncDirectory } from '@bazaar/data-directory'
-import { type ChunkWriter, writeOutputAtomically } from '../terminal/atomic-output.ts'
-import { CommandLineError } from '../terminal/index.ts'
-import { projectRoot } from '../terminal/project-root.ts'
+import { type ChunkWriter, CommandLineError, projectRoot, writeOutputAtomically } from '@bazaar/terminal'
 
 /** Where a restored shop's bodies and log go. The bodies come first. */
 export type RestoreTarget = Pick<BackupSink, 'writeBody' | 'writeLog'>

@@ -1,7 +1,7 @@
 import { BazaarClient, RetryingRequester } from '@bazaar/client'
 import { connectCluster, getOrCreateAdminToken, type SupervisorStatus } from '@bazaar/cluster'
 import { BazaarError, pollUntil, type ShopTimeZone } from '@bazaar/contract'
-import { enterDataDirectory } from '../terminal/index.ts'
+import { enterDataDirectory } from '@bazaar/terminal'
 
 /** How long to retry a request. This is far longer than a restart or a leader election takes. */
 const retryTimeoutMs = 60_000

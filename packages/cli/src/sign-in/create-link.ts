@@ -5,9 +5,8 @@ import { type Requester, RetryingRequester } from '@bazaar/client'
 import { ClusterError, connectCluster, formatShopCommand, getServiceName, type SupervisorStatus } from '@bazaar/cluster'
 import { BazaarError } from '@bazaar/contract'
 import { socketPath } from '@bazaar/data-directory'
+import { enterDataDirectory, formatErrorForTerminal } from '@bazaar/terminal'
 import { fetchShopInfo } from '../shop/shop-summary.ts'
-import { formatErrorForTerminal } from '../terminal/command.ts'
-import { enterDataDirectory } from '../terminal/options.ts'
 import { buildSignInLink, introduceSignInLink, linkLifetimeMinutes, type SignInLink } from './link-text.ts'
 
 /** How long each request is retried. This outlasts a restart of the frontend. */

@@ -1,5 +1,5 @@
 import { isLoopbackUrl } from '@bazaar/contract'
-import { locateGuide } from '../terminal/project-root.ts'
+import { locateGuide } from '@bazaar/terminal'
 
 /** How long a link works: long enough for a new domain to get its certificate, but not to be found in a scrollback. */
 export const linkLifetimeMinutes = 60

@@ -8,7 +8,7 @@ import {
   parseDestination,
 } from '@bazaar/backup'
 import { listReplicaDirectories } from '@bazaar/cluster'
-import { CommandLineError } from '../terminal/command.ts'
+import { CommandLineError } from '@bazaar/terminal'
 
 /**
  * Checks `--backup-to` before the shop starts. A bucket isn't contacted, because the shop must also start while its

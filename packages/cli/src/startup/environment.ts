@@ -1,6 +1,5 @@
 import { shopSettings, toEnvVarName } from '@bazaar/contract'
-import { CommandLineError } from '../terminal/command.ts'
-import { isWithinEditDistance } from '../terminal/edit-distance.ts'
+import { CommandLineError, isWithinEditDistance } from '@bazaar/terminal'
 
 /** Variables that belong to other commands or to Kubernetes, so `bazaar up` doesn't warn about them. */
 const ignoredVariablePattern = /^BAZAAR_(?:URL|TOKEN|CALLED|SOAK|STRIPE_URL|SERVICE_\w+|PORT_\w+)$/

@@ -11,7 +11,7 @@ import {
   sendProcessRequest,
 } from '@bazaar/cluster'
 import { BazaarError, hasRemoteLeader } from '@bazaar/contract'
-import { formatErrorForTerminal } from '../terminal/command.ts'
+import { formatErrorForTerminal } from '@bazaar/terminal'
 
 /** A small shop is ready within this time, and prints no progress. */
 const quietStartMs = 3000

@@ -1,9 +1,8 @@
 /** Installs the service and its Caddy site. If a step fails, the previous configuration is put back. */
 import { ClusterError, connectCluster, formatShopCommand, listReplicaDirectories } from '@bazaar/cluster'
 import type { ColumnOverrides } from '@bazaar/products'
+import { enterDataDirectory, formatErrorForTerminal } from '@bazaar/terminal'
 import { saveColumnMappings } from '../products/product-file.ts'
-import { formatErrorForTerminal } from '../terminal/command.ts'
-import { enterDataDirectory } from '../terminal/options.ts'
 import {
   activateCaddy,
   assertProxyPortsFree,

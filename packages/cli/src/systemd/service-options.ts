@@ -2,7 +2,7 @@
 import { isIP } from 'node:net'
 import { domainToASCII } from 'node:url'
 import { type Setting, shopSettings, toEnvVarName, toFlagName } from '@bazaar/contract'
-import { CommandLineError, parseSettingOptions } from '../terminal/command.ts'
+import { CommandLineError, parseSettingOptions } from '@bazaar/terminal'
 import { serviceEnvironmentFile, type Variables } from './environment-file.ts'
 import type { ServiceUnitOptions } from './service-unit.ts'
 

@@ -5,7 +5,7 @@ import { existsSync, realpathSync, writeFileSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { formatShopCommand } from '@bazaar/cluster'
 import { shellQuote } from '@bazaar/contract'
-import { cliEntryPoint, projectRoot } from '../terminal/project-root.ts'
+import { cliEntryPoint, projectRoot } from '@bazaar/terminal'
 import { readIfPermitted, serviceEnvironmentFile } from './environment-file.ts'
 import { readUnitProperty } from './systemctl.ts'
 import {

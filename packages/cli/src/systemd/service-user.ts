@@ -5,8 +5,7 @@ import { readdirSync, statSync } from 'node:fs'
 import { userInfo } from 'node:os'
 import { listReplicaDirectories } from '@bazaar/cluster'
 import { pathExists } from '@bazaar/data-directory'
-import { CommandLineError } from '../terminal/command.ts'
-import { cliEntryPoint, projectRoot } from '../terminal/project-root.ts'
+import { CommandLineError, cliEntryPoint, projectRoot } from '@bazaar/terminal'
 
 /** The unit has its own empty /tmp and /var/tmp. */
 const privateDirectoryPattern = /^(?:\/var)?\/tmp(?:\/|$)/

@@ -39,6 +39,7 @@ const quickFiles = [
   'packages/client/test/integration/user-bundle.test.ts',
   'packages/cluster/test/integration/nodes.test.ts',
   'packages/cluster/test/integration/supervisor.test.ts',
+  'packages/terminal/test/integration/signals.test.ts',
   'test/api/abandoned-requests.test.ts',
   'test/api/client-methods.test.ts',
   'test/api/error-advice.test.ts',

@@ -1,5 +1,5 @@
-import { alignLeft, formatCount, progress, roundDeep } from '@bazaar/cli/terminal'
 import { FrontendClient, type OrderList } from '@bazaar/client'
+import { alignLeft, formatCount, progress, roundDeep } from '@bazaar/terminal'
 import { withCleanup } from '../workload/cleanup.ts'
 import type { HttpConnection } from '../workload/http-connection.ts'
 import { LatencyRecorder } from '../workload/statistics.ts'

@@ -1,4 +1,4 @@
-import { truncateToWidth } from '@bazaar/cli/terminal'
+import { truncateToWidth } from '@bazaar/terminal'
 import { axisX, axisY, dot, gridY, lineY, plot, ruleX, ruleY } from '@observablehq/plot'
 import { parseHTML } from 'linkedom'
 

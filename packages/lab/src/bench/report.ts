@@ -7,7 +7,7 @@ import {
   isSourceCheckout,
   projectRoot,
   writeOutput,
-} from '@bazaar/cli/terminal'
+} from '@bazaar/terminal'
 import type { LatencySummary } from '../workload/statistics.ts'
 import type { LinePlot } from './line-plot.ts'
 import type { LoadStats } from './load-generator.ts'

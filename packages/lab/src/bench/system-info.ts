@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { arch, availableParallelism, cpus, release, totalmem, type } from 'node:os'
-import { formatPercent } from '@bazaar/cli/terminal'
+import { formatPercent } from '@bazaar/terminal'
 
 export type SystemInfo = ReturnType<typeof getSystemInfo>
 

@@ -1,4 +1,5 @@
 import { randomInt } from 'node:crypto'
+import { shopSettings } from '@bazaar/contract'
 import {
   type ArgumentValues,
   CommandLineError,
@@ -10,8 +11,7 @@ import {
   rejectConflictingOptions,
   resolveOutputPath,
   stringOption,
-} from '@bazaar/cli/terminal'
-import { shopSettings } from '@bazaar/contract'
+} from '@bazaar/terminal'
 import { maxSeed } from '../bench/bench-options.ts'
 import { canInjectSyscallErrors, type FaultKind, faultKinds, faultTargets } from './fault-injector.ts'
 

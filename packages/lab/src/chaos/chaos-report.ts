@@ -1,4 +1,4 @@
-import { alignLeft, formatCount, formatMs, formatTextTable, pluralize, roundDeep } from '@bazaar/cli/terminal'
+import { alignLeft, formatCount, formatMs, formatTextTable, pluralize, roundDeep } from '@bazaar/terminal'
 import { createLabReport, type LabReport } from '../bench/report.ts'
 import { summarizeLatencies } from '../workload/statistics.ts'
 import type { ChaosResult } from './run-chaos.ts'

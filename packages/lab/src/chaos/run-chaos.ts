@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { progress } from '@bazaar/cli/terminal'
 import type { Cluster } from '@bazaar/cluster'
 import type { Product } from '@bazaar/contract'
+import { progress } from '@bazaar/terminal'
 import { checkLinearizability } from '../consistency/check-linearizability.ts'
 import { checkMonotonicReads } from '../consistency/check-monotonic-reads.ts'
 import { createCheckoutClient } from '../workload/checkout-client.ts'

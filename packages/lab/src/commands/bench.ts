@@ -1,4 +1,4 @@
-import { defineCommand, exitCodes, progress } from '@bazaar/cli/terminal'
+import { defineCommand, exitCodes, progress } from '@bazaar/terminal'
 import { runLimitsBenchmark } from '../bench/baseline/limits.ts'
 import { buildLimitsReport } from '../bench/baseline/limits-report.ts'
 import { type BenchArguments, type BenchOptions, benchArguments, parseBenchOptions } from '../bench/bench-options.ts'

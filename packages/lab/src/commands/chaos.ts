@@ -1,4 +1,4 @@
-import { defineCommand, exitCodes } from '@bazaar/cli/terminal'
+import { defineCommand, exitCodes } from '@bazaar/terminal'
 import { writeLabReport } from '../bench/report.ts'
 import { chaosArguments, parseChaosOptions } from '../chaos/chaos-options.ts'
 import { buildChaosReport } from '../chaos/chaos-report.ts'

@@ -1,4 +1,4 @@
-import { formatMarkdownTable } from '@bazaar/cli/terminal'
+import { formatMarkdownTable } from '@bazaar/terminal'
 import type { ComparisonResult } from '../bench/comparison/comparison.ts'
 import { buildThroughputTable } from '../bench/comparison/comparison-report.ts'
 import type { MainWorkloadResult } from '../bench/comparison/main-workload.ts'

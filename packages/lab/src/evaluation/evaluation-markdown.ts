@@ -6,7 +6,7 @@ import {
   formatMs,
   formatPercent,
   pluralize,
-} from '@bazaar/cli/terminal'
+} from '@bazaar/terminal'
 import { type LimitsResult, median } from '../bench/baseline/limits.ts'
 import type { BenchmarkResult, BenchmarkRun } from '../bench/experiment/benchmark.ts'
 import {

@@ -1,6 +1,6 @@
 import { mkdirSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { writeOutput } from '@bazaar/cli/terminal'
+import { writeOutput } from '@bazaar/terminal'
 import { buildLimitsReport } from '../bench/baseline/limits-report.ts'
 import type { BenchOptions } from '../bench/bench-options.ts'
 import { buildComparisonReport } from '../bench/comparison/comparison-report.ts'

@@ -1,4 +1,4 @@
-import { formatPercent, pluralize } from '@bazaar/cli/terminal'
+import { formatPercent, pluralize } from '@bazaar/terminal'
 import type { BenchmarkResult, BenchmarkRun } from '../bench/experiment/benchmark.ts'
 import { isUnreliableRun } from '../bench/experiment/benchmark-report.ts'
 import type { LinePlot, PlotSeries } from '../bench/line-plot.ts'

@@ -1,4 +1,4 @@
-import { onInterrupt, progress } from '@bazaar/cli/terminal'
+import { onInterrupt, progress } from '@bazaar/terminal'
 
 export interface CleanupStack {
   /** Adds a cleanup step, such as stopping a server. Steps run in reverse order. */

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { formatErrorForTerminal, isInterrupted, progress } from '@bazaar/cli/terminal'
 import type { Order } from '@bazaar/contract'
+import { formatErrorForTerminal, isInterrupted, progress } from '@bazaar/terminal'
 import { orderOneUnit, type Shopper } from './checkout-client.ts'
 import { createClosedLoopPacer, createOpenLoopPacer, type Pacer, type RunLength } from './pacing.ts'
 import { createSeededRandom, type SeededRandom } from './seeded-random.ts'

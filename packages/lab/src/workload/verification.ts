@@ -1,5 +1,5 @@
-import { formatErrorForTerminal, isInterrupted, pluralize, progress } from '@bazaar/cli/terminal'
 import type { Order, Product } from '@bazaar/contract'
+import { formatErrorForTerminal, isInterrupted, pluralize, progress } from '@bazaar/terminal'
 import { nullOnReason, type Shopper } from './checkout-client.ts'
 import { StallDetector } from './stall-detector.ts'
 

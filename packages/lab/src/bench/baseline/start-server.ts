@@ -1,6 +1,6 @@
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
-import { resolveLabModule } from '@bazaar/cli/terminal'
+import { resolveLabModule } from '@bazaar/terminal'
 import type { CleanupStack } from '../../workload/cleanup.ts'
 import { createServerUnderTest, type ServerUnderTest } from '../load-generator.ts'
 

@@ -1,12 +1,4 @@
-import {
-  alignLeft,
-  formatCount,
-  formatMs,
-  formatTextTable,
-  pluralize,
-  roundDeep,
-  type Table,
-} from '@bazaar/cli/terminal'
+import { alignLeft, formatCount, formatMs, formatTextTable, pluralize, roundDeep, type Table } from '@bazaar/terminal'
 import type { LoadStats } from '../load-generator.ts'
 import { createLabReport, type LabReport } from '../report.ts'
 import { formatSystemInfo } from '../system-info.ts'

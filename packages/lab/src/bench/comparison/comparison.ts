@@ -1,4 +1,4 @@
-import { progress } from '@bazaar/cli/terminal'
+import { progress } from '@bazaar/terminal'
 import { type CleanupStack, withCleanup } from '../../workload/cleanup.ts'
 import { startBaselineServer } from '../baseline/start-server.ts'
 import type { BenchOptions } from '../bench-options.ts'

@@ -1,4 +1,4 @@
-import { formatCount, formatMean, formatMs, formatPercent, pluralize, type Table } from '@bazaar/cli/terminal'
+import { formatCount, formatMean, formatMs, formatPercent, pluralize, type Table } from '@bazaar/terminal'
 import { formatUnclearNote } from '../../workload/statistics.ts'
 import type { MainWorkloadResult, MainWorkloadRun } from './main-workload.ts'
 

@@ -1,5 +1,5 @@
-import { progress } from '@bazaar/cli/terminal'
 import type { Order } from '@bazaar/contract'
+import { progress } from '@bazaar/terminal'
 import { type CheckoutClient, createCheckoutClient } from '../../workload/checkout-client.ts'
 import type { CleanupStack } from '../../workload/cleanup.ts'
 import { Experiment } from '../../workload/experiment.ts'

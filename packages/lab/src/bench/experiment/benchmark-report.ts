@@ -6,7 +6,7 @@ import {
   formatTextTable,
   pluralize,
   roundDeep,
-} from '@bazaar/cli/terminal'
+} from '@bazaar/terminal'
 import { maxTimerDelayMs } from '../../workload/pacing.ts'
 import { formatUnclearNote } from '../../workload/statistics.ts'
 import { createLabReport, formatLatencyTable, type LabReport } from '../report.ts'

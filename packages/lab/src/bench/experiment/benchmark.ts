@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto'
-import { isInterrupted, progress } from '@bazaar/cli/terminal'
 import { isLocalMachineAddress } from '@bazaar/client'
 import { ConnectionError } from '@bazaar/contract'
+import { isInterrupted, progress } from '@bazaar/terminal'
 import { type CleanupStack, withCleanup } from '../../workload/cleanup.ts'
 import { Experiment, type ExperimentOptions } from '../../workload/experiment.ts'
 import { StallDetector } from '../../workload/stall-detector.ts'

@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto'
+import { ConnectionError } from '@bazaar/contract'
 import {
   formatCount,
   formatErrorForTerminal,
@@ -7,8 +8,7 @@ import {
   pluralize,
   progress,
   truncateToWidth,
-} from '@bazaar/cli/terminal'
-import { ConnectionError } from '@bazaar/contract'
+} from '@bazaar/terminal'
 import { orderOneUnit, type Shopper } from '../../workload/checkout-client.ts'
 import { withCleanup } from '../../workload/cleanup.ts'
 import { drawIteration, drawOrders } from '../../workload/experiment.ts'

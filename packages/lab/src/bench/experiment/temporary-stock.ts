@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { formatCount, formatErrorForTerminal, isInterrupted, progress } from '@bazaar/cli/terminal'
 import { BazaarError, ConnectionError, maxQuantity, type OrderRequest } from '@bazaar/contract'
+import { formatCount, formatErrorForTerminal, isInterrupted, progress } from '@bazaar/terminal'
 import type { Shopper } from '../../workload/checkout-client.ts'
 import type { CleanupStack } from '../../workload/cleanup.ts'
 import type { BenchmarkTarget } from './benchmark-target.ts'

@@ -1,4 +1,4 @@
-import { alignLeft, formatCount, formatTextTable, pluralize, type Table } from '@bazaar/cli/terminal'
+import { alignLeft, formatCount, formatTextTable, pluralize, type Table } from '@bazaar/terminal'
 import { formatLatencyTable } from '../report.ts'
 import { formatCpuContentionWarning } from '../system-info.ts'
 import type { GrowthResult } from './growth.ts'

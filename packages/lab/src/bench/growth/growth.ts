@@ -1,7 +1,7 @@
 import { readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { progress } from '@bazaar/cli/terminal'
 import type { Cluster } from '@bazaar/cluster'
+import { progress } from '@bazaar/terminal'
 import { withCleanup } from '../../workload/cleanup.ts'
 import { createSeededRandom } from '../../workload/seeded-random.ts'
 import { pollUntilReady, startTestCluster } from '../../workload/test-cluster.ts'

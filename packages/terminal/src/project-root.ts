@@ -3,8 +3,8 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { CommandLineError } from './command.ts'
 
-/** This source file is one directory deeper than the bundles that include it. */
-const pathToRoot = import.meta.url.endsWith('.ts') ? '../../../..' : '../../..'
+/** This source file is as deep in the project as the bundles that include it, in `packages/cli/bundle/`. */
+const pathToRoot = '../../..'
 
 /** The root of the checkout or installed package. */
 export const projectRoot = fileURLToPath(new URL(pathToRoot, import.meta.url))
