@@ -1,8 +1,8 @@
 import { crc32 } from 'node:zlib'
 import t from 'tap'
 import { Random } from '../../../test/simulation/random.ts'
-import { maxLines } from '../src/api/api.ts'
 import { parseScopedKey, toScopedKey } from '../src/api/idempotency-key.ts'
+import { maxLines } from '../src/api/order.ts'
 import type { LogEntry, LogEvent, OrderLogEvent } from '../src/log/log-entry.ts'
 import { decodeLogLine, encodeLogEvent, encodeLogLine, LineCursor, maxLogLineBytes } from '../src/log/log-line.ts'
 

@@ -1,6 +1,6 @@
 import Type, { type Static } from 'typebox'
 import { member, optional, Timestamp } from '../util/schema.ts'
-import { strictObject } from './api.ts'
+import { strictObject } from './fields.ts'
 import { maxGracePeriodSeconds, type TokenPermission, tokenPermissions } from './tokens.ts'
 
 const Permission = Type.Unsafe<TokenPermission>(

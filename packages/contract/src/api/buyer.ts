@@ -1,8 +1,9 @@
 import Type, { type Static } from 'typebox'
 import { member, nullable, optional } from '../util/schema.ts'
-import { OrderDetails, strictObject } from './api.ts'
+import { strictObject } from './fields.ts'
 import { maxBuyerFieldLength, maxNoteLength } from './limits.ts'
 import { taxNotes } from './money.ts'
+import { OrderDetails } from './order.ts'
 import { examplePaidOrder } from './order-examples.ts'
 import { hasItemsToShip, type StatusOrder } from './order-status.ts'
 

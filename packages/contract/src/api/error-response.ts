@@ -1,7 +1,8 @@
 import Type from 'typebox'
 import { Count, member, optional } from '../util/schema.ts'
-import { Name, OrderState, Price } from './api.ts'
 import { type ErrorBody, httpStatusByReason } from './errors.ts'
+import { Name, Price } from './fields.ts'
+import { OrderState } from './order.ts'
 
 const causeDescription = [
   'Tells errors with the same reason apart. New values may be added.',

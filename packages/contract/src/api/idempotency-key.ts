@@ -1,5 +1,4 @@
-import { maxKeyLength } from './api.ts'
-import { maxTokenNameLength } from './limits.ts'
+import { maxKeyLength, maxTokenNameLength } from './limits.ts'
 
 /** The longest idempotency key in the log: the client's key plus a prefix with the name of the client's token. */
 export const maxScopedKeyLength = maxKeyLength + maxTokenNameLength + '@ #999 '.length

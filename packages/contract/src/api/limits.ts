@@ -1,4 +1,4 @@
-// These limits are separate from `api.ts` so that the browser can import them without the schemas.
+// These limits are separate from the schemas so that the browser can import them without TypeBox.
 
 /** The largest quantity, price, and name that the API accepts. They keep every request and log line small. */
 export const maxQuantity = 1_000_000
@@ -13,6 +13,12 @@ export const getMaxPrice = (decimals: number): number => (decimals === 0 ? maxWh
 
 /** Names have no control characters and no lone surrogates, which UTF-8 can't encode. */
 export const namePattern = `^[^\\p{Cc}\\p{Cs}]{1,${maxNameLength}}$`
+
+/** The maximum length of an idempotency key. Keys are limited because the order log stores them forever. */
+export const maxKeyLength = 255
+
+/** The default size limit for request bodies. An order fits even if all its characters are escaped. */
+export const maxBodyBytes = 16 * 1024
 
 /** How many products a shop may have, active or not. Every process keeps all products in memory. */
 export const maxProducts = 100_000

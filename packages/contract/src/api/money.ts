@@ -1,4 +1,4 @@
-import type { Extra, OrderDetails, OrderLine, RefundPurpose } from './api.ts'
+import type { Extra, OrderDetails, OrderLine, RefundPurpose } from './order.ts'
 import type { OrderPayment, PaymentDetails } from './order-payment.ts'
 
 /** What a store can say about the tax on its prices. */

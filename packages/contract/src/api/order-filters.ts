@@ -1,6 +1,7 @@
 import Type, { type Static } from 'typebox'
 import { optional } from '../util/schema.ts'
-import { Code, Name, OrderState } from './api.ts'
+import { Name } from './fields.ts'
+import { Code, OrderState } from './order.ts'
 
 /** A flag whose opposite has no meaning. */
 function oneWayFlag<Value extends boolean>(value: Value, description: string) {

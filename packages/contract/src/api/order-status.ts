@@ -1,5 +1,5 @@
-import type { Extra, OrderDetails, OrderLine, OrderState } from './api.ts'
 import { calculateOrderTotal, calculateRefundBalance, sumAmounts, sumIssuedRefunds } from './money.ts'
+import type { Extra, OrderDetails, OrderLine, OrderState } from './order.ts'
 import type { OrderPayment, PaymentDetails, Withdrawal } from './order-payment.ts'
 import type { Payment } from './product-history.ts'
 

@@ -1,4 +1,4 @@
-import type { Product } from './api.ts'
+import type { Product } from './product.ts'
 
 type PublicFields = Omit<Product, 'name' | 'onShelf' | 'sku'>
 

@@ -1,6 +1,6 @@
-import type { OrderChange, OrderDetails, RefundPurpose } from './api.ts'
 import { BazaarError } from './errors.ts'
 import { sumAmounts, sumIssuedRefunds } from './money.ts'
+import type { OrderChange, OrderDetails, RefundPurpose } from './order.ts'
 import type { OrderPayment } from './order-payment.ts'
 
 /** Every later log entry of the order repeats its purposes. */

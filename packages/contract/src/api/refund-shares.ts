@@ -2,7 +2,7 @@
  * How much of an order's tax and adjustments its refunds have paid back. An order with line taxes must list as returned
  * only the units that its refunds paid for, which the order service's `RefundAllocation` finds in its history.
  */
-import type { Extra } from './api.ts'
+
 import {
   calculateOrderTotal,
   calculateReturnedValue,
@@ -14,6 +14,7 @@ import {
   sumLineItems,
   sumRefundsByPurpose,
 } from './money.ts'
+import type { Extra } from './order.ts'
 
 export type RefundedOrder = Omit<RefundableOrder, 'state'>
 

@@ -1,5 +1,5 @@
 import Type, { type Static } from 'typebox'
-import { Name, Quantity, RawPrice, strictObject } from '../api/api.ts'
+import { Name, Quantity, RawPrice, strictObject } from '../api/fields.ts'
 import { maxQuantity } from '../api/limits.ts'
 
 /** A product in the file given to `bazaar up --products`. Without `quantity`, it gets the default stock. */

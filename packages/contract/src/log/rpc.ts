@@ -1,6 +1,6 @@
 import Type, { type Static } from 'typebox'
-import { Name, strictObject } from '../api/api.ts'
 import type { ErrorBody } from '../api/errors.ts'
+import { Name, strictObject } from '../api/fields.ts'
 import { maxCommandsPerRequest } from './commands.ts'
 import { splitLines } from './log-line.ts'
 

@@ -1,5 +1,5 @@
 import Type, { type Static } from 'typebox'
-import { strictObject } from '../api/api.ts'
+import { strictObject } from '../api/fields.ts'
 import { languageCodes } from '../util/languages.ts'
 import { member, optional, Timestamp } from '../util/schema.ts'
 import { emailFailureReasons, emailKinds, maxMessageLength } from './email.ts'

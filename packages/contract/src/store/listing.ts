@@ -1,5 +1,5 @@
 import Type, { type Static } from 'typebox'
-import { Name, Price, strictObject } from '../api/api.ts'
+import { Name, Price, strictObject } from '../api/fields.ts'
 import { member, nullable, optional } from '../util/schema.ts'
 import { ListingImage } from './image.ts'
 import {

@@ -1,4 +1,6 @@
 import Type, { type Static } from 'typebox'
+import { Address, Buyer, exampleBuyer, OrderTerms } from '../api/buyer.ts'
+import { maxWithdrawnItemsLength } from '../api/limits.ts'
 import {
   Extra,
   LineRequest,
@@ -7,9 +9,7 @@ import {
   RefundTotal,
   refundPurposeFields,
   TrackingDetails,
-} from '../api/api.ts'
-import { Address, Buyer, exampleBuyer, OrderTerms } from '../api/buyer.ts'
-import { maxWithdrawnItemsLength } from '../api/limits.ts'
+} from '../api/order.ts'
 import { examplePaidOrder } from '../api/order-examples.ts'
 import { member, nullable, optional, Timestamp } from '../util/schema.ts'
 import type { ListingImage } from './image.ts'

@@ -1,5 +1,5 @@
 import Type, { type Static } from 'typebox'
-import { Price, strictObject } from '../api/api.ts'
+import { Price, strictObject } from '../api/fields.ts'
 import { maxPolicies, maxShippingMethods } from '../api/limits.ts'
 import { taxNotes } from '../api/money.ts'
 import { member, nullable, optional } from '../util/schema.ts'

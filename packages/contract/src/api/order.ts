@@ -1,15 +1,12 @@
-import Type, { type Static, type TObjectOptions, type TProperties } from 'typebox'
+/** An order, and the requests that place or change it. The client package publishes every type in this file. */
+
+import Type, { type Static } from 'typebox'
 import { member, nullable, optional, Timestamp } from '../util/schema.ts'
-import { maxNameLength, maxQuantity, maxReasonLength, maxWholePrice, namePattern } from './limits.ts'
+import { Name, Price, Quantity, RawPrice, strictObject } from './fields.ts'
+import { maxQuantity, maxWholePrice } from './limits.ts'
 import { examplePaidOrder } from './order-examples.ts'
 import { PaymentDetails } from './order-payment.ts'
 import { maxCarrierLength, maxTrackingNumberLength, trackingNumberPattern } from './shipping.ts'
-
-/** The maximum length of an idempotency key. Keys are limited because the order log stores them forever. */
-export const maxKeyLength = 255
-
-/** The default size limit for request bodies. An order fits even if all its characters are escaped. */
-export const maxBodyBytes = 16 * 1024
 
 /** The maximum number of lines (products) in one order. */
 export const maxLines = 100
@@ -22,24 +19,6 @@ export const maxDataBytes = 2048
 /** How many adjustments (`extras`) an order may have. */
 export const maxExtras = 20
 export const maxExtraTitleLength = 100
-
-const strict = { additionalProperties: false } as const
-export const strictObject = <Properties extends TProperties>(properties: Properties, options?: TObjectOptions) =>
-  Type.Object(properties, { ...options, ...strict })
-
-export const Name = Type.String({
-  pattern: namePattern,
-  examples: ['Tux'],
-  expected: `1–${maxNameLength} characters without control characters`,
-})
-
-export const Quantity = Type.Integer({ minimum: 1, maximum: maxQuantity })
-
-/** A price in the shop's currency, such as 25.99. The frontend applies the currency's own limit, `getMaxPrice`. */
-export const Price = Type.Number({ minimum: 0, maximum: maxWholePrice, examples: [25.99], isAmount: true })
-
-/** A price that is compared with a stored one. It isn't snapped, since the stored one may have the same error. */
-export const RawPrice = Type.Number({ minimum: 0, maximum: maxWholePrice, examples: [25.99] })
 
 /** The total of an order's refunds through Stripe. It stays as it was sent, because it identifies a retry. */
 export const RefundTotal = Type.Number({ minimum: 0 })
@@ -81,25 +60,6 @@ export type RefundsByMethod = Static<typeof RefundsByMethod>
 /** Whether the customer buys units from the shop or returns them (`sell`). */
 export const Side = Type.Union([Type.Literal('buy'), Type.Literal('sell')])
 
-/** A product as clients see it. */
-export const Product = strictObject(
-  {
-    name: member(Name, "The product's SKU."),
-    title: optional(Name, "The product's display name, if it differs from `name`."),
-    price: member(Price, "The unit price, in the shop's currency."),
-    quantity: member(Type.Integer({ minimum: 0 }), 'The available stock.'),
-    perCustomer: optional(Quantity, 'How many units each customer may buy.'),
-    onShelf: optional(
-      Type.Integer({ minimum: 0 }),
-      'Units on hand: available, reserved, or sold but not yet shipped. Only with a token.',
-    ),
-    sku: optional(Name, 'The SKU that staff see, if it differs from `name`. Only with a token.'),
-  },
-  { title: 'Product', examples: [{ name: 'Tux', price: 25.99, quantity: 100 }] },
-)
-
-export type Product = Static<typeof Product>
-
 /** How many seconds the shop reserves items for a customer who hasn't paid yet. */
 export const Hold = Type.Integer({ minimum: 1, maximum: maxHoldSeconds })
 
@@ -121,7 +81,9 @@ export const OrderData = Type.Record(Type.String({ pattern: dataKeyPattern }), D
 export type OrderData = Record<string, string>
 
 /** `data` in a response. The fields that the online store adds don't count toward the limits. */
-export const StoredOrderData = Type.Record(Type.String({ pattern: dataKeyPattern }), DataValue, strict)
+export const StoredOrderData = Type.Record(Type.String({ pattern: dataKeyPattern }), DataValue, {
+  additionalProperties: false,
+})
 
 const DataChange = Type.Record(Type.String({ pattern: dataKeyPattern }), nullable(DataValue), {
   minProperties: 1,
@@ -391,92 +353,3 @@ export const OrderCounts = Type.Object({
 })
 
 export type OrderCounts = Static<typeof OrderCounts>
-
-/** How many units of a product each customer may buy; null for no limit. */
-export const PerCustomer = nullable(Quantity)
-
-/**
- * The fields of a product update. Omit a field to keep it.
- *
- * A SKU's fields are optional, so the type checker won't find the places that copy them. To add one to a lookup, follow
- * `perCustomer`. A field that's computed from the other public fields needs only steps 1 and 2.
- * 1. Add it to `Product`, and set it in `toPublicProduct` in `public-product.ts`. Lookups, the responses to changes,
- *    and `product` events all get it from there. Declare it for the events in `ProductEvent` in `product-api.ts`, and
- *    in `CatalogChange` in `packages/contract/src/log/rpc.ts`.
- * 2. Give it an example in the test of optional public fields in `apps/order/test/domain/command-processor.test.ts`.
- * 3. To let clients set it, add it here, to the `expected` text of `ProductRequest`, and to `ProductLogEvent` in
- *    `packages/contract/src/log/log-entry.ts`.
- * 4. Older releases would ignore the field, so add a log format (see `log-formats.ts` in that directory). Make
- *    `getMinFormatVersion` return that format for entries with the field. The first new format after a release also
- *    raises the minor version (see "Releases" in `CONTRIBUTING.md`).
- * 5. Keep it in `InventoryItem` and `applyProductEvent` in `apps/order/src/domain/state/stock-table.ts`, and add it to
- *    `pickProductFields` in `apps/order/src/domain/commands/requests.ts`, which recognizes a retry.
- * 6. Store it in `#applyProduct` in `apps/catalog/src/product-store.ts`.
- *
- * Finally, run `npm run update-routes`.
- *
- * To show it elsewhere, start in `packages/web/src/admin/products/editor/product-form.ts` for the editor, in
- * `packages/products/src/model/types.ts` for product files, and in `apps/frontend/src/features/online-store/listings/catalog-mirror.ts`
- * for the storefront.
- */
-const productUpdateFields = {
-  price: optional(Price, 'The unit price. A new product needs one.'),
-  title: optional(nullable(Name), 'The display name. Null removes it.'),
-  perCustomer: optional(PerCustomer, 'How many units each customer may buy. Null removes the limit.'),
-  quantity: optional(Type.Integer({ minimum: 0, maximum: maxQuantity }), "A new product's initial stock."),
-  sku: optional(Name, "The SKU that staff see. `name` stays the product's ID."),
-}
-
-export const ProductRequest = Type.Object(productUpdateFields, {
-  ...strict,
-  title: 'ProductRequest',
-  minProperties: 1,
-  expected: 'an object with at least one of price, title, perCustomer, quantity and sku',
-})
-
-export type ProductRequest = Static<typeof ProductRequest>
-
-/** Exported from the client package for integrations that were written against early releases. */
-export const PriceRequest = Type.Pick(ProductRequest, ['price', 'perCustomer'])
-
-export const NamedProductRequest = strictObject(
-  { name: member(Name, "The product's SKU."), ...productUpdateFields },
-  { title: 'NamedProductRequest' },
-)
-export type NamedProductRequest = Static<typeof NamedProductRequest>
-
-/** How many units to add to the stock, or to remove if negative. */
-export const StockChange = Type.Integer({
-  minimum: -maxQuantity,
-  maximum: maxQuantity,
-  not: { const: 0 },
-  expected: `a whole number -${maxQuantity}..${maxQuantity} other than 0`,
-})
-
-export const Reason = Type.String({
-  pattern: `^[^\\p{Cc}\\p{Cs}]{1,${maxReasonLength}}$`,
-  expected: `1–${maxReasonLength} characters without control characters`,
-})
-
-const OnHand = Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER })
-
-/** The body of `POST /products/:name/stock`. It has either `quantity`, or `counted` and `seen`. */
-export const StockRequest = strictObject(
-  {
-    quantity: optional(StockChange, 'How many units to add, or to remove if negative.'),
-    counted: optional(OnHand, 'How many units an inventory count found.'),
-    seen: optional(OnHand, "The product's `onShelf` when the count began."),
-    ifCorrections: Type.Optional(
-      Type.Integer({
-        minimum: 0,
-        maximum: Number.MAX_SAFE_INTEGER,
-        description:
-          "The `corrections` in the product's history. The request fails with `CHANGED` if there has been another.",
-      }),
-    ),
-    reason: optional(Reason, "Why the stock changed, for the product's history."),
-  },
-  { title: 'StockRequest' },
-)
-
-export type StockRequest = Static<typeof StockRequest>
