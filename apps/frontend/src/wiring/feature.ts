@@ -1,6 +1,6 @@
 import type { MetricsRegistry, Service } from '@bazaar/service'
+import type { AlertSource } from '../cluster/alert-center.ts'
 import type { PublicApp } from '../http/public-app.ts'
-import type { AlertSource } from './alert-center.ts'
 
 /**
  * An optional part of the frontend, such as the online store. `frontend.ts` lists them, and the core calls these

@@ -2,7 +2,7 @@ import type { Alert } from '@bazaar/contract'
 import t from 'tap'
 import { ManualClock } from '../../../../packages/contract/test/manual-clock.ts'
 import { assertShape } from '../../../../test/support/assert-shape.ts'
-import { AlertCenter, alertSourceTimeoutMs, maxAlertReadMs } from '../../src/wiring/alert-center.ts'
+import { AlertCenter, alertSourceTimeoutMs, maxAlertReadMs } from '../../src/cluster/alert-center.ts'
 import { createAlert } from '../fixtures/alerts.ts'
 
 t.test('the nearest deadline comes first, then money, then the servers', async t => {
