@@ -26,7 +26,7 @@ import { defaultCacheLimits, ProductCache } from '../products/cache.ts'
 import { CatalogPool } from '../products/catalog-pool.ts'
 import { SharedState } from '../records/shared-state.ts'
 import type { StoreHooks } from '../store/hooks.ts'
-import { ClockGuard } from './clock-guard.ts'
+import { ClockGuard } from '../tasks/clock-guard.ts'
 import type { CoreSettings } from './settings.ts'
 
 /** How the core reaches what is built after it. Its constructors must not call these. */

@@ -2,7 +2,7 @@ import { join } from 'node:path'
 import { dayMs, hourMs } from '@bazaar/contract'
 import t from 'tap'
 import { createTempDirectory } from '../../../../test/support/temp-directory.ts'
-import { ClockGuard } from '../../src/wiring/clock-guard.ts'
+import { ClockGuard } from '../../src/tasks/clock-guard.ts'
 
 function startServer() {
   const path = join(createTempDirectory(), 'clock.json')
