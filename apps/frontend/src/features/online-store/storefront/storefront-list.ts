@@ -1,10 +1,10 @@
 import { BazaarError, CoalescedCall, maxSkuDescriptionLength, recordPaths, truncate } from '@bazaar/contract'
-import { CompressedBody } from '../../../http/compressed-body.ts'
 import type { RecordStore } from '../../../records/record-store.ts'
 import type { ProductImages } from '../images/product-images.ts'
 import type { MirroredProduct } from '../listings/catalog-mirror.ts'
 import type { ProductDescriptions } from '../listings/descriptions.ts'
 import type { Listings } from '../listings/listings.ts'
+import { CompressedBody } from './compressed-body.ts'
 
 /** How long the list may show outdated products. Other websites may poll it. */
 const maxAgeMs = 1000
