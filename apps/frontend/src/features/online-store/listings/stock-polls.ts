@@ -1,7 +1,7 @@
 import { gzipSync } from 'node:zlib'
 import type { StockPoll } from '@bazaar/contract'
 import { LRUCache } from 'lru-cache'
-import { copyBytes } from '../../../http/copy-bytes.ts'
+import { copyBytes } from '../storage/copy-bytes.ts'
 import { hashToDigits } from './listing-ids.ts'
 import type { Listings, StockQuery } from './listings.ts'
 

@@ -1,9 +1,9 @@
 import { hash } from 'node:crypto'
 import { brotliCompressSync, constants, gzipSync } from 'node:zlib'
 import { LRUCache } from 'lru-cache'
-import { copyBytes } from '../../../http/copy-bytes.ts'
 import type { BuiltPage } from '../../../http/pages.ts'
 import { brandImageKinds } from '../images/brand-images.ts'
+import { copyBytes } from '../storage/copy-bytes.ts'
 import type { StorefrontSources } from './sources.ts'
 
 /** The memory for cached pages in all encodings. That is about 300 product pages. */
