@@ -1,5 +1,4 @@
 import { BazaarError, getMaxPrice, isDateOrTimestamp, member, Name, normalizeTimestamp } from '@bazaar/contract'
-import { exampleLaunchTime, parseLaunchTime } from '@bazaar/contract/store/launch-time'
 import Type from 'typebox'
 
 /** How much of an invalid value an error message quotes. */
@@ -36,14 +35,6 @@ export function validatePrice(price: number, decimals: number, field = 'price'):
 export function validatePriceDecimals(price: number, decimals: number, field: string): void {
   if (Number(price.toFixed(decimals)) === price) return
   throw new BazaarError('INVALID', `${field} must have at most ${decimals} decimals, got ${price}`)
-}
-
-/** Returns the `opens` of a store or a listing in UTC. */
-export function requireLaunchTime(text: string): string {
-  const time = parseLaunchTime(text)
-  if (time !== null) return time
-
-  throw new BazaarError('INVALID', `opens must be a time such as ${exampleLaunchTime}, got ${quoteExcerpt(text)}`)
 }
 
 /** Validates `from` and `to` as dates or timestamps. A missing parameter is also missing from the result. */

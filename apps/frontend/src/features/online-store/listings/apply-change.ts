@@ -6,9 +6,9 @@ import {
   mapListingTexts,
   normalizeProductName,
 } from '@bazaar/contract'
-import { requireLaunchTime } from '../../../http/validation.ts'
 import type { CatalogMirror } from './catalog-mirror.ts'
 import type { ListingDirectory, ListingImageSource } from './directory.ts'
+import { requireLaunchTime } from './launch-time.ts'
 import { chooseListingId } from './listing-ids.ts'
 import {
   createUnsavedListing,

@@ -2,8 +2,9 @@ import { dataEnvelope, getCurrencyDecimals, StoreChange, StoreResponse } from '@
 import { allowSlowWork } from '../../../http/idle-timeout.ts'
 import type { PublicApp } from '../../../http/public-app.ts'
 import { readErrors, writeErrors } from '../../../http/route-options.ts'
-import { requireLaunchTime, validatePrice } from '../../../http/validation.ts'
+import { validatePrice } from '../../../http/validation.ts'
 import type { Core } from '../../../wiring/create-components.ts'
+import { requireLaunchTime } from '../listings/launch-time.ts'
 import type { OnlineStore } from '../settings/online-store.ts'
 import type { StoreServices } from './deps.ts'
 
