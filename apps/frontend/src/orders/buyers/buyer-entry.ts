@@ -159,10 +159,6 @@ export function findMessage({ messages }: Pick<BuyerRecord, 'messages'>, text: s
   return messages?.find(message => message.text === text)
 }
 
-export function getMessageText(record: Pick<BuyerRecord, 'messages'> | null, at?: number): string | undefined {
-  return record?.messages?.find(message => message.at === at)?.text
-}
-
 export function hasRoomForMessage({ messages = [] }: Pick<BuyerRecord, 'messages'>, added: BuyerMessage): boolean {
   const byteCount = Buffer.byteLength(JSON.stringify([...messages, added]))
   return messages.length < maxMessagesPerOrder && byteCount <= maxMessageBytesPerOrder

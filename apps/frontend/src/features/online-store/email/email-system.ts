@@ -10,7 +10,6 @@ import {
   rethrowUnexpected,
 } from '@bazaar/contract'
 import type { BuyerDirectory } from '../../../orders/buyers/buyer-directory.ts'
-import { getMessageText } from '../../../orders/buyers/buyer-entry.ts'
 import { CustomerMessages } from './customer-messages.ts'
 import { findRecentFailures, getProblemAlerts, listFailureAlerts } from './delivery/email-alerts.ts'
 import { EmailJob, type EmailJobDeps } from './delivery/email-job.ts'
@@ -25,6 +24,7 @@ import { OutboxRecords } from './outbox/outbox-records.ts'
 import type { EmailBuyer } from './templates/buyer-emails.ts'
 import { EmailComposer, type EmailComposerDeps } from './templates/composer.ts'
 import type { RenderedEmail } from './templates/layout.ts'
+import { getMessageText } from './templates/message-text.ts'
 import { createSampleBuyer, createSampleOrder } from './templates/sample-order.ts'
 
 /** Stands in for a buyer that was erased, or hasn't been saved yet. */

@@ -1,6 +1,5 @@
 import type { Alert, EmailKind } from '@bazaar/contract'
 import type { PublicUrl } from '../../../../http/public-url.ts'
-import { getMessageText } from '../../../../orders/buyers/buyer-entry.ts'
 import type { BrandImages } from '../../images/brand-images.ts'
 import type { SkuImages } from '../../images/sku-images.ts'
 import type { StoreOrder } from '../../payments/settlement-types.ts'
@@ -10,6 +9,7 @@ import type { NeedsShipping } from '../outbox/email-rules.ts'
 import type { OutboxEmail } from '../outbox/outbox.ts'
 import { createBuyerEmail, type EmailBuyer } from './buyer-emails.ts'
 import { type EmailBrand, type EmailDocument, type RenderedEmail, renderEmail } from './layout.ts'
+import { getMessageText } from './message-text.ts'
 import { createAlertsEmail, createNewOrdersEmail, createTestEmail, maxDigestRows } from './seller-emails.ts'
 
 export interface EmailComposerDeps {
