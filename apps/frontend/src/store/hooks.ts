@@ -14,7 +14,6 @@ export interface StoreHooks {
   readonly isLocked: boolean
   readonly currency?: string
   readonly sendsEmail?: boolean
-  readonly eraseAfterMonths: number | null
   readonly catalogListener?: ChangeFeedListener
   noteCommandResult?(command: Command, success: CommandSuccess | null): void
   /** Unlike the buyer directory, this may ask Stripe. */
@@ -29,4 +28,4 @@ export interface StoreHooks {
 }
 
 /** For a frontend that can't have a store, such as a classroom's. */
-export const noStore: StoreHooks = { exists: false, isLocked: false, eraseAfterMonths: null }
+export const noStore: StoreHooks = { exists: false, isLocked: false }

@@ -1,6 +1,5 @@
 import { fetchReadIndex } from '@bazaar/client'
 import { watchForPartition } from '../cluster/partition.ts'
-import { AutomaticErasure } from '../orders/buyers/automatic-erasure.ts'
 import { consumeChangeFeed } from '../products/change-feed.ts'
 import type { Core } from './create-components.ts'
 import type { Feature } from './feature.ts'
@@ -36,24 +35,12 @@ async function followRecords(
 }
 
 async function runOnceLoaded(core: Core, features: readonly Feature[], signal: AbortSignal): Promise<void> {
-  const { shared, buyers, queries, orderSearch, accessSync, clock, warn } = core
+  const { shared, orderSearch, accessSync } = core
   if (!(await shared.whenLoaded(signal))) return
-
-  const getMonths = () => (core.clockGuard.isTrusted() ? core.store.eraseAfterMonths : null)
-  const erasure = new AutomaticErasure({
-    buyers,
-    records: shared.records,
-    queries,
-    getMonths,
-    clock,
-    wallClock: Date.now,
-    warn,
-  })
 
   await Promise.all([
     accessSync.run(signal),
     orderSearch.run(signal),
-    shared.jobs.run(jobSignal => erasure.run(jobSignal), signal),
     ...features.map(feature => feature.runOnceLoaded?.(signal)),
   ])
 }

@@ -2,6 +2,7 @@ import { BacklogAge } from '../../cluster/backlog-age.ts'
 import type { StoreHooks } from '../../store/hooks.ts'
 import type { Core } from '../../wiring/create-components.ts'
 import type { Feature } from '../../wiring/feature.ts'
+import { AutomaticErasure } from './erasure/automatic-erasure.ts'
 import { CatalogMirror } from './listings/catalog-mirror.ts'
 import { StripeCheckSchedule } from './payments/stripe-check.ts'
 import { registerStoreApi } from './routes/api.ts'
@@ -15,10 +16,19 @@ export type { StoreOptions }
 export function createStoreFeature(core: Core, options: StoreOptions): Feature & { hooks: StoreHooks } {
   const mirror = new CatalogMirror({ catalogs: core.catalogPool, getSeenIndex: () => core.cache.highestSeenIndex })
   const services = createStoreServices(core, mirror, options)
-  const { shared, publicUrl } = core
+  const { shared, publicUrl, buyers, queries, clockGuard, clock, warn } = core
   const { store, listings, brandImages, payments, emails } = services
   const stripeChecks = new StripeCheckSchedule()
   const backlogAge = new BacklogAge('emails', () => emails.findOldestUnsent(), core)
+  const erasure = new AutomaticErasure({
+    buyers,
+    records: shared.records,
+    queries,
+    getMonths: () => (clockGuard.isTrusted() ? (store.settings.eraseAfterMonths ?? null) : null),
+    clock,
+    wallClock: Date.now,
+    warn,
+  })
 
   return {
     addRoutes: app => registerStoreApi(app, core, services),
@@ -34,7 +44,11 @@ export function createStoreFeature(core: Core, options: StoreOptions): Feature &
     ],
     isInUse: () => store.exists,
     async runOnceLoaded(signal) {
-      await Promise.all([services.run(signal), emails.outageNotifier.run(signal)])
+      await Promise.all([
+        shared.jobs.run(jobSignal => erasure.run(jobSignal), signal),
+        services.run(signal),
+        emails.outageNotifier.run(signal),
+      ])
     },
     load: () => store.load(),
     runOnceServing(readIndex, signal) {
@@ -54,9 +68,6 @@ export function createStoreFeature(core: Core, options: StoreOptions): Feature &
       },
       get sendsEmail() {
         return store.sendsEmail
-      },
-      get eraseAfterMonths() {
-        return store.settings.eraseAfterMonths ?? null
       },
       catalogListener: mirror,
       noteCommandResult: (command, success) => mirror.noteCommandResult(command, success),

@@ -2,12 +2,12 @@ import { BazaarError, type LoggedOrder, type OrderChange, recordPaths } from '@b
 import t from 'tap'
 import { assertShape } from '../../../../../test/support/assert-shape.ts'
 import { StripeMock } from '../../../../../test/support/mocks/stripe-api/stripe-mock.ts'
+import { AutomaticErasure, subtractMonths } from '../../../src/features/online-store/erasure/automatic-erasure.ts'
 import { BuyerBackfill } from '../../../src/features/online-store/legacy/buyer-backfill.ts'
 import { CheckoutImport, toCheckoutDetails } from '../../../src/features/online-store/payments/checkout-import.ts'
 import type { StoreOrder } from '../../../src/features/online-store/payments/settlement-types.ts'
 import { StoreOrders } from '../../../src/features/online-store/payments/store-orders.ts'
 import { StripeGateway } from '../../../src/features/online-store/stripe/gateway.ts'
-import { AutomaticErasure, subtractMonths } from '../../../src/orders/buyers/automatic-erasure.ts'
 import { anna, Shop as CoreShop, product } from '../../fixtures/buyers.ts'
 
 const dayMs = 24 * 60 * 60 * 1000

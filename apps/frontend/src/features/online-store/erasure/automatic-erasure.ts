@@ -9,11 +9,11 @@ import {
   recordPaths,
   wasCharged,
 } from '@bazaar/contract'
-import { type BackgroundDeps, BackgroundTask } from '../../tasks/background-task.ts'
-import type { OrderQueries } from '../queries.ts'
-import type { BuyerDirectory } from './buyer-directory.ts'
-import { hasDataToErase } from './buyer-entry.ts'
-import type { BuyerRecords } from './buyer-pages.ts'
+import type { BuyerDirectory } from '../../../orders/buyers/buyer-directory.ts'
+import { hasDataToErase } from '../../../orders/buyers/buyer-entry.ts'
+import type { BuyerRecords } from '../../../orders/buyers/buyer-pages.ts'
+import type { OrderQueries } from '../../../orders/queries.ts'
+import { type BackgroundDeps, BackgroundTask } from '../../../tasks/background-task.ts'
 
 /** How often the job looks at the setting and the time. */
 const checkIntervalMs = 1000
