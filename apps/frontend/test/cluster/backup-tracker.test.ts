@@ -4,7 +4,8 @@ import { localFilePath } from '@bazaar/data-directory'
 import t from 'tap'
 import { assertShape } from '../../../../test/support/assert-shape.ts'
 import { createTempDirectory } from '../../../../test/support/temp-directory.ts'
-import { BackupTracker, getBackupAlerts, maxBackupAgeMs } from '../../src/cluster/backup-tracker.ts'
+import { BackupTracker } from '../../src/cluster/backup-tracker.ts'
+import { getBackupAlerts, maxBackupAgeMs } from '../../src/features/alerts/backup-alerts.ts'
 
 const dayMs = 86_400_000
 
