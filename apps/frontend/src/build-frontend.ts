@@ -6,9 +6,9 @@ import { createClassroomFeature } from './features/classroom/index.ts'
 import { createStoreFeature, type StoreOptions } from './features/online-store/index.ts'
 import { createWebhooksFeature } from './features/webhooks/index.ts'
 import { noStore } from './store/hooks.ts'
-import { type Core, createCore } from './wiring/create-components.ts'
+import { type Components, createComponents } from './wiring/create-components.ts'
 import type { Feature } from './wiring/feature.ts'
-import { buildApps } from './wiring/http-servers.ts'
+import { buildHttpServers } from './wiring/http-servers.ts'
 import { runFrontend } from './wiring/lifecycle.ts'
 import type { CoreSettings } from './wiring/settings.ts'
 
@@ -22,7 +22,7 @@ export interface FrontendDeps extends CoreSettings {
 export interface Frontend {
   publicApp: Service
   internalApp: Service
-  access: Core['access']
+  access: Components['access']
   /** Starts serving and keeps the product cache current until `stop` is called. Throws if the process must restart. */
   run(): Promise<void>
   stop(): Promise<void>
@@ -30,25 +30,25 @@ export interface Frontend {
 
 /** Builds the core, which looks up products and places orders, and adds the features to it. */
 export function buildFrontend(deps: FrontendDeps): Frontend {
-  const core: Core = createCore(deps, {
+  const components: Components = createComponents(deps, {
     getStore: () => store?.hooks ?? noStore,
     hasIntegrations: async () => (await Promise.all(features.map(feature => feature.isInUse?.()))).includes(true),
     getListenAddress: () => publicApp.server.address(),
     warn: message => publicApp.log.warn(message),
   })
 
-  const store = deps.store ? createStoreFeature(core, deps.store) : null
-  const classroom = deps.getClassroomUrl && createClassroomFeature(core, deps.getClassroomUrl)
+  const store = deps.store ? createStoreFeature(components, deps.store) : null
+  const classroom = deps.getClassroomUrl && createClassroomFeature(components, deps.getClassroomUrl)
   const features: Feature[] = [
-    createWebhooksFeature(core),
-    createAlertsFeature(core),
-    createBackupsFeature(core),
+    createWebhooksFeature(components),
+    createAlertsFeature(components),
+    createBackupsFeature(components),
     store,
     classroom,
   ].filter(feature => feature !== null)
 
-  for (const source of features.flatMap(feature => feature.alertSources ?? [])) core.alerts.addSource(source)
-  const { publicApp, internalApp } = buildApps(core, features)
+  for (const source of features.flatMap(feature => feature.alertSources ?? [])) components.alerts.addSource(source)
+  const { publicApp, internalApp } = buildHttpServers(components, features)
 
   // Every background loop listens for the shutdown, and Node.js 20 would warn of a leak at more than ten.
   const shutdown = new AbortController()
@@ -57,8 +57,8 @@ export function buildFrontend(deps: FrontendDeps): Frontend {
   return {
     publicApp,
     internalApp,
-    access: core.access,
-    run: () => runFrontend(core, features, shutdown.signal),
+    access: components.access,
+    run: () => runFrontend(components, features, shutdown.signal),
     async stop() {
       shutdown.abort()
       await Promise.all(features.map(feature => feature.stop?.()))

@@ -30,7 +30,7 @@ import { ClockGuard } from '../tasks/clock-guard.ts'
 import type { CoreSettings } from './settings.ts'
 
 /** How the core reaches what is built after it. Its constructors must not call these. */
-export interface CoreLinks {
+export interface ComponentLinks {
   getStore(): StoreHooks
   /** Whether any feature acts on the outside world. */
   hasIntegrations(): Promise<boolean>
@@ -38,10 +38,13 @@ export interface CoreLinks {
   warn(message: string): void
 }
 
-/** What every frontend has, and what the routes and the features are built from. */
-export type Core = Readonly<ReturnType<typeof createCore>>
+/** The parts of the core, which every frontend has. Features see only those in `FeatureContext`. */
+export type Components = Readonly<ReturnType<typeof createComponents>>
 
-export function createCore(settings: CoreSettings, { getStore, hasIntegrations, getListenAddress, warn }: CoreLinks) {
+export function createComponents(
+  settings: CoreSettings,
+  { getStore, hasIntegrations, getListenAddress, warn }: ComponentLinks,
+) {
   const { name, replicas, catalogs, clock, dataDirectory, nodeNumber, http } = settings
   const leader = new LeaderTracker(replicas, clock)
   const getCurrency = (): string => getStore().currency ?? settings.currency

@@ -15,7 +15,7 @@ export interface Feature {
   /**
    * Adds `/` and the pages that go with it. Of several features, the last one gets `/`; without any, it's the admin.
    */
-  addPages?(app: PublicApp): void
+  addHomePage?(app: PublicApp): void
   /** Adds routes to the internal socket, which only the CLI and the supervisor reach. */
   addInternalRoutes?(app: Service): void
   addMetrics?(metrics: MetricsRegistry): void

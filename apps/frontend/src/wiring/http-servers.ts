@@ -35,7 +35,7 @@ import { salesRoutes } from '../orders/routes/sales.ts'
 import { bulkProductRoutes } from '../products/routes/bulk-products.ts'
 import { productHistoryRoutes } from '../products/routes/product-history.ts'
 import { productRoutes } from '../products/routes/products.ts'
-import type { Core } from './create-components.ts'
+import type { Components } from './create-components.ts'
 import type { Feature } from './feature.ts'
 import { catchUpForStaff } from './staff-catch-up.ts'
 
@@ -43,8 +43,11 @@ import { catchUpForStaff } from './staff-catch-up.ts'
 export const maxPublicConnections = 10_000
 
 /** Builds the public server, and the one on the internal socket. */
-export function buildApps(core: Core, features: readonly Feature[]): { publicApp: Service; internalApp: Service } {
-  const { name, localReplicas, catalogs, cluster, http } = core
+export function buildHttpServers(
+  components: Components,
+  features: readonly Feature[],
+): { publicApp: Service; internalApp: Service } {
+  const { name, localReplicas, catalogs, cluster, http } = components
   const requestDurations = new RequestDurationMetrics()
 
   // Each node reports only its own processes, so a sum over all nodes counts nothing twice.
@@ -52,29 +55,29 @@ export function buildApps(core: Core, features: readonly Feature[]): { publicApp
   const metricsSources = new Map<string, MetricsSource>([...localReplicas, ...catalogs, [name, ownMetrics]])
   const metrics = new CoalescedCall(() => collectClusterMetrics(metricsSources, cluster, name))
 
-  const publicApp = buildPublicApp(core, requestDurations)
-  registerApiRoutes(publicApp, core, metrics)
+  const publicApp = buildPublicApp(components, requestDurations)
+  registerApiRoutes(publicApp, components, metrics)
   for (const feature of features) feature.addRoutes?.(publicApp)
-  registerWebRoutes(publicApp, core, features)
+  registerWebRoutes(publicApp, components, features)
 
-  const certificate = http.keyPair ? watchCertificate(publicApp, http.keyPair, core.dataDirectory) : null
-  const internalApp = buildInternalApp(core, features, requestDurations, certificate)
+  const certificate = http.keyPair ? watchCertificate(publicApp, http.keyPair, components.dataDirectory) : null
+  const internalApp = buildInternalApp(components, features, requestDurations, certificate)
 
   return { publicApp, internalApp }
 }
 
 /** Sets up what applies to every route, so it has to come before them. */
-function buildPublicApp(core: Core, requestDurations: RequestDurationMetrics): Service & PublicApp {
-  const { name, commands, access, publicUrl, proxyWatch } = core
-  const { keyPair = null, trustProxy = [], cors = [], rateLimit = 0 } = core.http
+function buildPublicApp(components: Components, requestDurations: RequestDurationMetrics): Service & PublicApp {
+  const { name, commands, access, publicUrl, proxyWatch } = components
+  const { keyPair = null, trustProxy = [], cors = [], rateLimit = 0 } = components.http
   const app = buildService({
     name,
     isPublic: true,
     hasCapacity: commands.hasCapacity,
-    keyPair: keyPair && readKeyPairOrSaved(keyPair, core.dataDirectory).pair,
+    keyPair: keyPair && readKeyPairOrSaved(keyPair, components.dataDirectory).pair,
     trustedProxies: trustProxy,
     isHostAllowed: createHostValidator(cors, publicUrl.base),
-    onShutdownDeadline: () => core.shutdownDeadline.abort(),
+    onShutdownDeadline: () => components.shutdownDeadline.abort(),
   })
 
   limitConnections(app.server, maxPublicConnections, trustProxy)
@@ -92,18 +95,19 @@ function buildPublicApp(core: Core, requestDurations: RequestDurationMetrics): S
   }
   app.register(jsonBodyParser, { publicUrl })
   app.register(access.protectRoutes)
-  app.register(catchUpForStaff, { access, records: core.shared.records, cache: core.cache })
+  app.register(catchUpForStaff, { access, records: components.shared.records, cache: components.cache })
   app.register(queryParser)
-  app.register(core.orderNumbers.resolveInRoutes)
+  app.register(components.orderNumbers.resolveInRoutes)
   app.register(swagger, documentOptions)
 
   return app as Service & PublicApp
 }
 
 /** Adds the documented API. */
-function registerApiRoutes(app: PublicApp, core: Core, metrics: CoalescedCall<string>): void {
-  const { access, commands, queries, cache, buyers, orderSearch, positions, store, cluster, events, orderEvents } = core
-  const { withIdempotencyKey, getCurrency, getPriceDecimals, dataDirectory, shared, signInDigest } = core
+function registerApiRoutes(app: PublicApp, components: Components, metrics: CoalescedCall<string>): void {
+  const { access, commands, queries, cache, buyers, orderSearch, positions, store, cluster, events, orderEvents } =
+    components
+  const { withIdempotencyKey, getCurrency, getPriceDecimals, dataDirectory, shared, signInDigest } = components
   const writeDeps = { commands, withIdempotencyKey, getPriceDecimals }
 
   app.register(docsRoutes)
@@ -126,20 +130,20 @@ function registerApiRoutes(app: PublicApp, core: Core, metrics: CoalescedCall<st
   app.register(clusterRoutes, { access, cluster, commands, withIdempotencyKey })
   app.register(monitoringRoutes, { cluster, metrics })
   app.register(eventRoutes, { access, cluster, events, orderEvents })
-  app.register(tokenRoutes, { access, accessChanges: core.accessChanges, dataDirectory })
-  app.register(sessionRoutes, { access, accessChanges: core.accessChanges, dataDirectory, shared, signInDigest })
+  app.register(tokenRoutes, { access, accessChanges: components.accessChanges, dataDirectory })
+  app.register(sessionRoutes, { access, accessChanges: components.accessChanges, dataDirectory, shared, signInDigest })
 }
 
 /** Adds the pages and the internal routes that only those pages call. */
-function registerWebRoutes(app: PublicApp, core: Core, features: readonly Feature[]): void {
-  const { access, cluster, queries, getCurrency, http, shared, supervisor, proxyWatch, publicUrl, store } = core
+function registerWebRoutes(app: PublicApp, components: Components, features: readonly Feature[]): void {
+  const { access, cluster, queries, getCurrency, http, shared, supervisor, proxyWatch, publicUrl, store } = components
 
   app.register(adminRoutes, { access, cluster, queries, getCurrency, http, shared, supervisor, proxyWatch, store })
   app.register(orderCountRoutes, { queries, store })
-  app.register(changeRoutes, { records: shared.records, positions: core.positions })
+  app.register(changeRoutes, { records: shared.records, positions: components.positions })
 
-  const home = features.findLast(feature => feature.addPages !== undefined)
-  home?.addPages?.(app)
+  const home = features.findLast(feature => feature.addHomePage !== undefined)
+  home?.addHomePage?.(app)
   app.register(pageRoutes, { name: 'page', urls: home === undefined ? ['/', '/shop'] : ['/shop'] })
   app.register(adminRedirectRoute)
 
@@ -154,12 +158,12 @@ const secretsCheckTimeoutMs = 1000
 
 /** Builds the server on the internal socket, where other local processes read this frontend's status and metrics. */
 function buildInternalApp(
-  core: Core,
+  components: Components,
   features: readonly Feature[],
   requestDurations: RequestDurationMetrics,
   certificate: CertificateState | null,
 ): Service {
-  const { name, cache, commands, events, getStatus, access, accessChanges, dataDirectory, isClassroom } = core
+  const { name, cache, commands, events, getStatus, access, accessChanges, dataDirectory, isClassroom } = components
   const app = buildService({ name })
   registerHealthRoute(app)
   app.register(ownerLinkRoutes, { access, accessChanges, dataDirectory, isClassroom })
@@ -168,12 +172,12 @@ function buildInternalApp(
     trouble: certificate?.reloadError,
     canRestart: certificate?.isSaved,
   }))
-  app.get('/secrets', async () => ({ isLocked: await core.shared.checkForLockedSecrets(secretsCheckTimeoutMs) }))
+  app.get('/secrets', async () => ({ isLocked: await components.shared.checkForLockedSecrets(secretsCheckTimeoutMs) }))
   for (const feature of features) feature.addInternalRoutes?.(app)
 
   const metrics = registerMetricsRoute(app)
   const { gauge, counter, histogram } = metrics
-  registerMaintenanceMetrics(metrics, core.backupTracker, certificate)
+  registerMaintenanceMetrics(metrics, components.backupTracker, certificate)
   counter('bazaar_cache_hits_total', 'Lookups served from the cache.', () => cache.hits)
   counter('bazaar_cache_misses_total', 'Lookups that missed the cache.', () => cache.misses)
   gauge('bazaar_cache_entries', 'Products in the cache.', () => cache.size)

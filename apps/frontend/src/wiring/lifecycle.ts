@@ -1,26 +1,30 @@
 import { fetchReadIndex } from '@bazaar/client'
 import { watchForPartition } from '../cluster/partition.ts'
 import { consumeChangeFeed } from '../products/change-feed.ts'
-import type { Core } from './create-components.ts'
+import type { Components } from './create-components.ts'
 import type { Feature } from './feature.ts'
 
 /**
  * Starts the core and the features, and keeps them running until `signal` aborts. Throws if the process must restart.
  */
-export async function runFrontend(core: Core, features: readonly Feature[], signal: AbortSignal): Promise<void> {
-  core.clockGuard.start(signal)
-  if (core.nodeNumber !== undefined) void watchForPartition(core, signal)
+export async function runFrontend(
+  components: Components,
+  features: readonly Feature[],
+  signal: AbortSignal,
+): Promise<void> {
+  components.clockGuard.start(signal)
+  if (components.nodeNumber !== undefined) void watchForPartition(components, signal)
 
   await Promise.all([
     ...features.map(feature => feature.runFromStart?.(signal)),
-    followRecords(core, features, signal),
-    runOnceLoaded(core, features, signal),
-    serveOrders(core, features, signal),
+    followRecords(components, features, signal),
+    runOnceLoaded(components, features, signal),
+    serveOrders(components, features, signal),
   ])
 }
 
 async function followRecords(
-  { replicas, shared, clock, accessSync }: Core,
+  { replicas, shared, clock, accessSync }: Components,
   features: readonly Feature[],
   signal: AbortSignal,
 ): Promise<void> {
@@ -34,8 +38,8 @@ async function followRecords(
   await shared.run(index, load, signal)
 }
 
-async function runOnceLoaded(core: Core, features: readonly Feature[], signal: AbortSignal): Promise<void> {
-  const { shared, orderSearch, accessSync } = core
+async function runOnceLoaded(components: Components, features: readonly Feature[], signal: AbortSignal): Promise<void> {
+  const { shared, orderSearch, accessSync } = components
   if (!(await shared.whenLoaded(signal))) return
 
   await Promise.all([
@@ -46,8 +50,8 @@ async function runOnceLoaded(core: Core, features: readonly Feature[], signal: A
 }
 
 /** Opens the cache once a leader has said how far the log goes, and keeps it current. */
-async function serveOrders(core: Core, features: readonly Feature[], signal: AbortSignal): Promise<void> {
-  const { replicas, catalogs, leader, cache, events, positions, store, clock } = core
+async function serveOrders(components: Components, features: readonly Feature[], signal: AbortSignal): Promise<void> {
+  const { replicas, catalogs, leader, cache, events, positions, store, clock } = components
   const readIndex = await fetchReadIndex(replicas, clock, signal)
   if (readIndex === null) return
 
@@ -58,7 +62,7 @@ async function serveOrders(core: Core, features: readonly Feature[], signal: Abo
     catalogs: [...catalogs.values()],
     clock,
     listeners: [cache, events, store.catalogListener].filter(listener => listener !== undefined),
-    feedTimeoutMs: core.cacheLimits.feedTimeoutMs,
+    feedTimeoutMs: components.cacheLimits.feedTimeoutMs,
     signal,
     isPartitioned: () => leader.partitionError !== null,
   })

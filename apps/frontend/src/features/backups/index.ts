@@ -1,11 +1,11 @@
-import type { Core } from '../../wiring/create-components.ts'
 import type { Feature } from '../../wiring/feature.ts'
+import type { FeatureContext } from '../../wiring/feature-context.ts'
 import { BackupSystem, hasBackups } from './backup-system.ts'
 import { backupRoutes } from './routes.ts'
 import { runInBackupWorker } from './worker-process.ts'
 
 /** Nightly backups, and downloads of a backup. */
-export function createBackupsFeature(core: Core): Feature {
+export function createBackupsFeature(core: FeatureContext): Feature {
   const { shared, cluster, backupTracker: tracker, dataDirectory, clock, warn } = core
   const backups = new BackupSystem({
     shared,

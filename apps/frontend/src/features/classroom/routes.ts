@@ -11,7 +11,7 @@ import { pageRoutes } from '../../http/pages.ts'
 import { type PublicApp, unscopedPlugin } from '../../http/public-app.ts'
 import { publicRoute } from '../../http/route-options.ts'
 import { BackgroundTask } from '../../tasks/background-task.ts'
-import type { Core } from '../../wiring/create-components.ts'
+import type { FeatureContext } from '../../wiring/feature-context.ts'
 import { ClassroomDemo } from './demo.ts'
 import { ClassroomSigner, findMissingOrders } from './receipts.ts'
 
@@ -40,7 +40,7 @@ const withBody = <Body extends TSchema>(body: Body) => ({ ...publicRoute, schema
 
 interface ClassroomRouteDeps
   extends Pick<
-    Core,
+    FeatureContext,
     'commands' | 'queries' | 'withIdempotencyKey' | 'events' | 'access' | 'cluster' | 'clock' | 'warn' | 'dataDirectory'
   > {
   supervisor: SupervisorClient

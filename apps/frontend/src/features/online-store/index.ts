@@ -1,7 +1,7 @@
 import { BacklogAge } from '../../cluster/backlog-age.ts'
 import type { StoreHooks } from '../../store/hooks.ts'
-import type { Core } from '../../wiring/create-components.ts'
 import type { Feature } from '../../wiring/feature.ts'
+import type { FeatureContext } from '../../wiring/feature-context.ts'
 import { AutomaticErasure } from './erasure/automatic-erasure.ts'
 import { CatalogMirror } from './listings/catalog-mirror.ts'
 import { StripeCheckSchedule } from './payments/stripe-check.ts'
@@ -13,7 +13,7 @@ export { LegacyStoreFiles } from './legacy/store-files.ts'
 export type { StoreOptions }
 
 /** The online store: listings, the storefront, checkout, payments, and email. */
-export function createStoreFeature(core: Core, options: StoreOptions): Feature & { hooks: StoreHooks } {
+export function createStoreFeature(core: FeatureContext, options: StoreOptions): Feature & { hooks: StoreHooks } {
   const mirror = new CatalogMirror({ catalogs: core.catalogPool, getSeenIndex: () => core.cache.highestSeenIndex })
   const services = createStoreServices(core, mirror, options)
   const { shared, publicUrl, buyers, queries, clockGuard, clock, warn } = core
@@ -32,7 +32,7 @@ export function createStoreFeature(core: Core, options: StoreOptions): Feature &
 
   return {
     addRoutes: app => registerStoreApi(app, core, services),
-    addPages: app => app.register(storefrontRoutes, { shared, publicUrl, store, listings, brandImages }),
+    addHomePage: app => app.register(storefrontRoutes, { shared, publicUrl, store, listings, brandImages }),
     addMetrics: ({ gauge }) =>
       gauge('bazaar_email_backlog_age_seconds', 'Age of the oldest queued email to a customer.', () =>
         backlogAge.read(),

@@ -1,4 +1,4 @@
-import type { Core } from '../../wiring/create-components.ts'
+import type { FeatureContext } from '../../wiring/feature-context.ts'
 import { PaymentSystem } from './checkout/payment-system.ts'
 import { verifyMailAccount } from './email/delivery/smtp.ts'
 import { EmailSystem } from './email/email-system.ts'
@@ -25,7 +25,7 @@ export interface StoreOptions {
   readonly legacyFiles: LegacyStoreFiles | null
 }
 
-export function createStoreServices(core: Core, mirror: CatalogMirror, options: StoreOptions): StoreServices {
+export function createStoreServices(core: FeatureContext, mirror: CatalogMirror, options: StoreOptions): StoreServices {
   const { shared, buyers, commands, queries, cache, positions, currencyOption: currency, clock, warn } = core
   const { records, jobs } = shared
   const { stripeUrl } = options

@@ -1,5 +1,5 @@
 import type { PublicApp } from '../../../http/public-app.ts'
-import type { Core } from '../../../wiring/create-components.ts'
+import type { FeatureContext } from '../../../wiring/feature-context.ts'
 import { brandImageRoutes } from './brand-images.ts'
 import { buyerOrderRoutes, checkoutRoutes } from './checkout.ts'
 import type { StoreServices } from './deps.ts'
@@ -12,7 +12,7 @@ import { settingsRoutes } from './store.ts'
 import { productListRoutes, productTextRoutes, stockPollRoutes } from './store-products.ts'
 
 /** Adds the store's API. This is the one place where its requests wait for a server that has just started. */
-export function registerStoreApi(app: PublicApp, core: Core, services: StoreServices): void {
+export function registerStoreApi(app: PublicApp, core: FeatureContext, services: StoreServices): void {
   const { access, buyers, cache, getPriceDecimals, orderNumbers, proxyWatch, publicUrl, queries, shared } = core
   const { brandImages, descriptions, editor, emails, health, images, listings, payments, skuImages, store } = services
 

@@ -27,7 +27,7 @@ import { getClientKey, isPrivateClient, parseClientAddress, RateLimiter } from '
 import { publicRoute, readErrors, writeErrors } from '../../../http/route-options.ts'
 import type { BuyerRecord } from '../../../orders/buyers/buyer-entry.ts'
 import { toTrackingDetails } from '../../../orders/order-details.ts'
-import type { Core } from '../../../wiring/create-components.ts'
+import type { FeatureContext } from '../../../wiring/feature-context.ts'
 import { findCartItems } from '../checkout/cart-items.ts'
 import { getOrderTerms } from '../checkout/order-terms.ts'
 import { describeWithdrawals } from '../checkout/withdrawals.ts'
@@ -42,9 +42,9 @@ const maxWithdrawalsPerSecond = 1
 const SessionParams = Type.Object({ page: member(CheckoutSessionId, 'The ID of the Checkout Session.') })
 const CartQuery = Type.Object({ name: Type.Optional(Type.Union([Type.String(), Type.Array(Type.String())])) })
 
-type CheckoutRouteDeps = Pick<Core, 'access' | 'publicUrl' | 'proxyWatch' | 'cache'> &
+type CheckoutRouteDeps = Pick<FeatureContext, 'access' | 'publicUrl' | 'proxyWatch' | 'cache'> &
   Pick<StoreServices, 'store' | 'listings' | 'payments'>
-type BuyerOrderDeps = Pick<Core, 'buyers' | 'orderNumbers'> & Pick<StoreServices, 'store' | 'payments'>
+type BuyerOrderDeps = Pick<FeatureContext, 'buyers' | 'orderNumbers'> & Pick<StoreServices, 'store' | 'payments'>
 
 /**
  * The routes that buyers use until they pay. Stripe calls no webhook afterward: `Settler` marks the order as paid

@@ -17,14 +17,14 @@ import { allowSlowWork } from '../../../http/idle-timeout.ts'
 import type { PublicApp } from '../../../http/public-app.ts'
 import { readErrors, writeErrors } from '../../../http/route-options.ts'
 import { OrderParams } from '../../../http/validation.ts'
-import type { Core } from '../../../wiring/create-components.ts'
+import type { FeatureContext } from '../../../wiring/feature-context.ts'
 import type { StoreServices } from './deps.ts'
 
 const KindParams = Type.Object({
   kind: Type.Enum(emailKinds, { description: 'Which email to preview.', expected: `one of ${emailKinds.join(', ')}` }),
 })
 
-type OrderEmailDeps = Pick<Core, 'queries'> & Pick<StoreServices, 'emails'>
+type OrderEmailDeps = Pick<FeatureContext, 'queries'> & Pick<StoreServices, 'emails'>
 
 export async function orderEmailRoutes(app: PublicApp, { queries, emails }: OrderEmailDeps): Promise<void> {
   const requireOrder = async (number: number): Promise<number> => {

@@ -20,7 +20,7 @@ import Type from 'typebox'
 import type { PublicApp } from '../../../http/public-app.ts'
 import { readErrors, writeErrors } from '../../../http/route-options.ts'
 import { quoteExcerpt, validatePrice } from '../../../http/validation.ts'
-import type { Core } from '../../../wiring/create-components.ts'
+import type { FeatureContext } from '../../../wiring/feature-context.ts'
 import { createListingNotFoundError } from '../listings/editor.ts'
 import { type ListingAudience, ListingReader } from '../listings/listing-reader.ts'
 import type { Listings } from '../listings/listings.ts'
@@ -53,7 +53,7 @@ const BulkEnvelope = strictObject({
   listings: Type.Array(Type.Unknown(), { minItems: 1, maxItems: maxListingsPerRequest }),
 })
 
-interface ListingRouteDeps extends Pick<Core, 'access'> {
+interface ListingRouteDeps extends Pick<FeatureContext, 'access'> {
   listings: Listings
   taxCodeCheck: TaxCodeCheck
   getPriceDecimals: () => number

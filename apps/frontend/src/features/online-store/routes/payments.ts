@@ -13,10 +13,10 @@ import type { PublicApp } from '../../../http/public-app.ts'
 import { writeErrors } from '../../../http/route-options.ts'
 import { OrderParams, validatePriceDecimals } from '../../../http/validation.ts'
 import { toOrderDetails } from '../../../orders/order-details.ts'
-import type { Core } from '../../../wiring/create-components.ts'
+import type { FeatureContext } from '../../../wiring/feature-context.ts'
 import type { StoreServices } from './deps.ts'
 
-type PaymentRouteDeps = Pick<Core, 'access' | 'getPriceDecimals'> & Pick<StoreServices, 'store' | 'payments'>
+type PaymentRouteDeps = Pick<FeatureContext, 'access' | 'getPriceDecimals'> & Pick<StoreServices, 'store' | 'payments'>
 
 /** The routes through which staff handle the online store's payments and withdrawals. */
 export async function paymentRoutes(app: PublicApp, deps: PaymentRouteDeps): Promise<void> {

@@ -1,13 +1,13 @@
 import { BazaarError, createUnknownProductError, dataEnvelope, maxImageBytes, SkuImageResult } from '@bazaar/contract'
 import type { PublicApp } from '../../../http/public-app.ts'
 import { readErrors, skipValidation, writeErrors } from '../../../http/route-options.ts'
-import type { Core } from '../../../wiring/create-components.ts'
+import type { FeatureContext } from '../../../wiring/feature-context.ts'
 import type { StoreServices } from './deps.ts'
 import { sendImage } from './image-response.ts'
 import { acceptRawBodies } from './raw-body.ts'
 import { AnyImageQuery, AnyQuery, ImageFile, imageDownload, imageUpload, SkuParams } from './schemas.ts'
 
-type SkuImageDeps = Pick<Core, 'cache'> & Pick<StoreServices, 'images' | 'skuImages'>
+type SkuImageDeps = Pick<FeatureContext, 'cache'> & Pick<StoreServices, 'images' | 'skuImages'>
 type CoverDeps = Pick<StoreServices, 'images' | 'skuImages'>
 
 /** The routes that address an image by SKU instead of by ID. */

@@ -16,7 +16,7 @@ import type { PublicApp } from '../../../http/public-app.ts'
 import { getClientKey } from '../../../http/rate-limit.ts'
 import { readErrors, writeErrors } from '../../../http/route-options.ts'
 import { ListDownloadTracker } from '../../../products/list-download-tracker.ts'
-import type { Core } from '../../../wiring/create-components.ts'
+import type { FeatureContext } from '../../../wiring/feature-context.ts'
 import { StockPolls } from '../listings/stock-polls.ts'
 import { encodeListEnding, StorefrontList } from '../storefront/storefront-list.ts'
 import type { StoreServices } from './deps.ts'
@@ -28,9 +28,10 @@ const jsonContentType = 'application/json; charset=utf-8'
 const maxPlainDownloads = 64
 const maxPlainDownloadsPerAddress = 16
 
-type ProductListDeps = Pick<Core, 'shared'> & Pick<StoreServices, 'store' | 'listings' | 'descriptions' | 'images'>
+type ProductListDeps = Pick<FeatureContext, 'shared'> &
+  Pick<StoreServices, 'store' | 'listings' | 'descriptions' | 'images'>
 type StockPollDeps = Pick<StoreServices, 'store' | 'listings'>
-type ProductTextDeps = Pick<Core, 'cache'> & Pick<StoreServices, 'listings'>
+type ProductTextDeps = Pick<FeatureContext, 'cache'> & Pick<StoreServices, 'listings'>
 
 export async function productListRoutes(app: PublicApp, deps: ProductListDeps): Promise<void> {
   const list = new StorefrontList(deps.shared.records, deps)
@@ -149,7 +150,7 @@ function acceptsGzip({ headers }: Pick<FastifyRequest, 'headers'>): boolean {
 }
 
 /** Returns the product's name as the catalog spells it. */
-async function resolveProductName(cache: Core['cache'], name: string): Promise<string> {
+async function resolveProductName(cache: FeatureContext['cache'], name: string): Promise<string> {
   const product = await cache.fetchForStaff(name)
   if (product === null) throw createUnknownProductError(name)
   return product.name

@@ -3,7 +3,7 @@ import { allowSlowWork } from '../../../http/idle-timeout.ts'
 import type { PublicApp } from '../../../http/public-app.ts'
 import { readErrors, writeErrors } from '../../../http/route-options.ts'
 import { validatePrice } from '../../../http/validation.ts'
-import type { Core } from '../../../wiring/create-components.ts'
+import type { FeatureContext } from '../../../wiring/feature-context.ts'
 import { requireLaunchTime } from '../listings/launch-time.ts'
 import type { OnlineStore } from '../settings/online-store.ts'
 import type { StoreServices } from './deps.ts'
@@ -14,7 +14,7 @@ const maxSettingsBytes = 512 * 1024
 const lockedSecretsMessage =
   "The store is closed because its Stripe API key and email account were saved with a different owner's token. Restart this server with that token in ADMIN_TOKEN, or enter the Stripe API key and the email account again."
 
-type SettingsDeps = Pick<Core, 'access' | 'getPriceDecimals'> &
+type SettingsDeps = Pick<FeatureContext, 'access' | 'getPriceDecimals'> &
   Pick<StoreServices, 'store' | 'editor' | 'brandImages' | 'payments' | 'health' | 'emails'>
 
 /** The routes for the online store's settings. */

@@ -3,7 +3,7 @@ import type { FastifyReply, FastifyRequest } from 'fastify'
 import { createPageHandler, createRouteNotFoundError, getBasePath, requireHtml } from '../../../http/pages.ts'
 import { type PublicApp, unscopedPlugin } from '../../../http/public-app.ts'
 import { publicRoute } from '../../../http/route-options.ts'
-import type { Core } from '../../../wiring/create-components.ts'
+import type { FeatureContext } from '../../../wiring/feature-context.ts'
 import { findMovedProduct } from '../storefront/old-links.ts'
 import type { StorefrontRoute } from '../storefront/page-request.ts'
 import { renderRobotsFile } from '../storefront/sitemap.ts'
@@ -27,7 +27,8 @@ const pageKindsByUrl = {
   '/withdraw': 'withdraw',
 } as const
 
-type StorefrontDeps = Pick<Core, 'shared' | 'publicUrl'> & Pick<StoreServices, 'store' | 'listings' | 'brandImages'>
+type StorefrontDeps = Pick<FeatureContext, 'shared' | 'publicUrl'> &
+  Pick<StoreServices, 'store' | 'listings' | 'brandImages'>
 
 /**
  * The storefront's pages. Until the shop has an online store, `/` is the admin and the others don't exist. The plugin
