@@ -61,13 +61,7 @@ const allowedImports: Record<string, readonly string[]> = {
 }
 
 const frontendRoot = 'apps/frontend/src/'
-const frontendFeatures = [
-  'alerts',
-  'features/backups',
-  'features/classroom',
-  'features/online-store',
-  'features/webhooks',
-]
+const featureList = `${frontendRoot}features/index.ts`
 
 interface SourceFile {
   /** For example, `apps/order/src/main.ts`. */
@@ -137,16 +131,26 @@ t.test('a relative import stays within its workspace', async t => {
   )
 })
 
-t.test("only build-frontend.ts and main.ts import one of the frontend's features, and only its index.ts", async t => {
-  const entryPoints = [`${frontendRoot}build-frontend.ts`, `${frontendRoot}main.ts`]
+t.test("each of the frontend's features is imported by the list alone, and only through its index.ts", async t => {
+  const folders = new Set(sourceFiles.flatMap(({ path }) => /^apps\/frontend\/src\/features\/[^/]+\//.exec(path) ?? []))
+  t.ok(folders.size > 0, 'the features were found')
 
-  for (const feature of frontendFeatures) {
-    const folder = `${frontendRoot}${feature}/`
+  for (const folder of folders) {
     const fromOutside = relativeImports.filter(({ from, to }) => to.startsWith(folder) && !from.startsWith(folder))
-    const violations = fromOutside.filter(({ from, to }) => !entryPoints.includes(from) || to !== `${folder}index.ts`)
-
-    t.strictSame(violations, [], feature)
+    t.strictSame(fromOutside, [{ from: featureList, to: `${folder}index.ts` }], folder)
   }
+})
+
+t.test("only main.ts imports the list of the frontend's features", async t => {
+  const importers = relativeImports.filter(({ to }) => to === featureList).map(({ from }) => from)
+  t.strictSame(importers, [`${frontendRoot}main.ts`])
+})
+
+t.test('of the wiring, a feature imports only the interfaces that are written for it', async t => {
+  assertNoViolations(t, ({ path, imports }) => {
+    if (!path.startsWith(`${frontendRoot}features/`)) return []
+    return imports.filter(name => /\/wiring\/(?!feature(?:-context)?\.ts$)/.test(name))
+  })
 })
 
 t.test("only http-servers.ts, a feature's index.ts, and other routes import the frontend's routes", async t => {

@@ -12,7 +12,6 @@ const FrontendEnv = Type.Object({
   BAZAAR_SUPERVISOR: Type.String({ default: '' }),
   /** 1 for a classroom demo, in which students take part with their phones and may kill replicas. */
   BAZAAR_CLASS: Type.Integer({ minimum: 0, maximum: 1, default: 0 }),
-  BAZAAR_STRIPE_URL: Type.String({ default: 'https://api.stripe.com' }),
   /** A one-time sign-in link for the owner, in the format of `formatSignInDigest`. Empty if there is none. */
   BAZAAR_SIGN_IN_DIGEST: Type.String({ default: '' }),
   /** The owner's token, if they chose one. Otherwise, it's read from the `admin-token` file. */
@@ -37,7 +36,6 @@ export function readFrontendConfig(variables: Readonly<Record<string, string | u
     hasOwnProducts: env.BAZAAR_OWN_PRODUCTS === 1,
     supervisorName: env.BAZAAR_SUPERVISOR,
     isClassroom: env.BAZAAR_CLASS === 1,
-    stripeUrl: env.BAZAAR_STRIPE_URL,
     signInDigest: env.BAZAAR_SIGN_IN_DIGEST,
     ownerToken: env.ADMIN_TOKEN,
     keyPair: cert !== '' && key !== '' ? { cert, key } : null,

@@ -8,7 +8,7 @@ import { isSoak } from '../../../test/support/soak.ts'
 import { waitFor } from '../../../test/support/wait.ts'
 import { AccessControl, type AccessPolicy } from '../src/auth/access-control.ts'
 import { watchCredentials } from '../src/auth/credential-loader.ts'
-import { ownerHeaders, ownerToken, setUpFrontend } from './fixtures/frontend.ts'
+import { ownerHeaders, ownerToken, setUpFrontend, setUpTestFeatures } from './fixtures/frontend.ts'
 import { listRoutes } from './fixtures/openapi-validator.ts'
 
 /**
@@ -532,7 +532,11 @@ tap.test('an unused sign-in link stops working along with its token', async t =>
 })
 
 tap.test('the projector view signs in with a link and has no other permissions', async t => {
-  const { app, post, tokenHeaders } = await setUpShopWithTokens(t, { isClassroom: true }, { getClassroomUrl: () => '' })
+  const { app, post, tokenHeaders } = await setUpShopWithTokens(
+    t,
+    { isClassroom: true },
+    { features: await setUpTestFeatures({ BAZAAR_CLASS: '1' }) },
+  )
   const { code } = (await post('/invitations', { wall: true }, ownerHeaders)).json().data
   const { pass } = (await post('/class/wall', { code })).json().data
   t.equal((await post('/class/wall', { code })).statusCode, 401, 'the link works once')

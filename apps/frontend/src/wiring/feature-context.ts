@@ -75,7 +75,7 @@ export interface FeatureContext {
   readonly orderEvents: OrderEventReader
   /** Converts between log indexes and the positions that clients see, which differ after a restore. */
   readonly positions: PositionTracker
-  /** Resolves the order numbers that clients send. */
+  /** Finds the current number of an order that was rebuilt after a restore. */
   readonly orderNumbers: OrderNumbers
   /** The customers' details, which are kept outside the order log. */
   readonly buyers: BuyerDirectory

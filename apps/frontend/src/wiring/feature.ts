@@ -1,13 +1,36 @@
+import type { frontendSettings, SettingValues } from '@bazaar/contract'
+import type { KeyPairFiles } from '@bazaar/data-directory'
 import type { MetricsRegistry, Service } from '@bazaar/service'
 import type { AlertSource } from '../cluster/alert-center.ts'
 import type { PublicApp } from '../http/public-app.ts'
+import type { StoreHooks } from '../store/hooks.ts'
+import type { FeatureContext } from './feature-context.ts'
+
+/** The shop's settings, which a feature sees before the core exists. */
+export interface FeatureConfig extends SettingValues<typeof frontendSettings> {
+  readonly dataDirectory: string
+  /** Null without HTTPS. */
+  readonly keyPair: KeyPairFiles | null
+  readonly isClassroom: boolean
+}
 
 /**
- * An optional part of the frontend, such as the online store. `frontend.ts` lists them, and the core calls these
- * members. Background work ends when its `signal` aborts.
+ * A feature's entry in `features/index.ts`. It runs before the port opens, and reads the feature's own environment
+ * variables and files. It returns null if this shop doesn't have the feature.
+ */
+export type FeatureSetup = (
+  config: FeatureConfig,
+  env: Readonly<Record<string, string | undefined>>,
+) => FeatureFactory | null | Promise<FeatureFactory | null>
+
+export type FeatureFactory = (core: FeatureContext) => Feature
+
+/**
+ * The core looks up products and places orders. A feature is an optional part that is added to it, such as the online
+ * store. The core calls these members, and background work ends when its `signal` aborts.
  *
- * To add one, create a directory whose `index.ts` returns a `Feature`, and list it in `frontend.ts` and
- * `test/repo/imports.test.ts`.
+ * To add one, create a folder in `features/` whose `index.ts` exports a `FeatureSetup`, and add that to the list in
+ * `features/index.ts`. `features/backups/index.ts` is a short example.
  */
 export interface Feature {
   /** Registers the plugins with the feature's API routes. */
@@ -23,6 +46,8 @@ export interface Feature {
   alertSources?: readonly AlertSource[]
   /** Whether the feature acts on the outside world, so that a copy of the shop has to pause. */
   isInUse?(): boolean | Promise<boolean>
+  /** Only the online store has these. */
+  storeHooks?: StoreHooks
 
   // The rest is in the order in which a frontend starts and stops.
 

@@ -6,7 +6,9 @@ import { symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { dayMs, formatSignInDigest } from '@bazaar/contract'
 import { hashToken, socketPath } from '@bazaar/data-directory'
+import { readConfig } from '@bazaar/service'
 import t, { type Test } from 'tap'
+import { StoreEnv } from '../../src/features/online-store/index.ts'
 import '../../../../test/support/build.ts'
 import { findFreePort } from '../../../../packages/lab/src/free-port.ts'
 import { waitFor } from '../../../../test/support/wait.ts'
@@ -114,9 +116,9 @@ t.test('without variables, a frontend is no demo, controls no processes, and use
     hasOwnProducts: false,
     supervisorName: '',
     isClassroom: false,
-    stripeUrl: 'https://api.stripe.com',
     signInDigest: '',
   })
+  t.equal(readConfig(StoreEnv, required).BAZAAR_STRIPE_URL, 'https://api.stripe.com')
 })
 
 t.test('HTTPS needs both a certificate and its key', async t => {

@@ -1,5 +1,5 @@
 import { alertKinds } from '@bazaar/contract'
-import type { Feature } from '../../wiring/feature.ts'
+import type { Feature, FeatureSetup } from '../../wiring/feature.ts'
 import type { FeatureContext } from '../../wiring/feature-context.ts'
 import { listLostOrderAlerts } from './lost-order-alerts.ts'
 import { listLostRecordAlerts } from './lost-record-alerts.ts'
@@ -7,7 +7,9 @@ import { alertRoutes } from './routes.ts'
 import { ShopWatch } from './shop-watch.ts'
 
 /** Serves the alerts of all features, and adds those about the servers themselves. */
-export function createAlertsFeature(core: FeatureContext): Feature {
+export const setUpAlerts: FeatureSetup = () => createAlertsFeature
+
+function createAlertsFeature(core: FeatureContext): Feature {
   const { alerts, access } = core
   const { records } = core.shared
   const shopWatch = new ShopWatch(core)

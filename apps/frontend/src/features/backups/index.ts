@@ -1,11 +1,13 @@
-import type { Feature } from '../../wiring/feature.ts'
+import type { Feature, FeatureSetup } from '../../wiring/feature.ts'
 import type { FeatureContext } from '../../wiring/feature-context.ts'
 import { BackupSystem, hasBackups } from './backup-system.ts'
 import { backupRoutes } from './routes.ts'
 import { runInBackupWorker } from './worker-process.ts'
 
 /** Nightly backups, and downloads of a backup. */
-export function createBackupsFeature(core: FeatureContext): Feature {
+export const setUpBackups: FeatureSetup = () => createBackupsFeature
+
+function createBackupsFeature(core: FeatureContext): Feature {
   const { shared, cluster, backupTracker: tracker, dataDirectory, clock, warn } = core
   const backups = new BackupSystem({
     shared,

@@ -1,19 +1,31 @@
+import { readConfig } from '@bazaar/service'
+import Type from 'typebox'
 import { BacklogAge } from '../../cluster/backlog-age.ts'
-import type { StoreHooks } from '../../store/hooks.ts'
-import type { Feature } from '../../wiring/feature.ts'
+import type { Feature, FeatureSetup } from '../../wiring/feature.ts'
 import type { FeatureContext } from '../../wiring/feature-context.ts'
 import { AutomaticErasure } from './erasure/automatic-erasure.ts'
+import { LegacyStoreFiles } from './legacy/store-files.ts'
 import { CatalogMirror } from './listings/catalog-mirror.ts'
 import { StripeCheckSchedule } from './payments/stripe-check.ts'
 import { registerStoreApi } from './routes/api.ts'
 import { storefrontRoutes } from './routes/storefront.ts'
 import { createStoreServices, type StoreOptions } from './services.ts'
 
-export { LegacyStoreFiles } from './legacy/store-files.ts'
-export type { StoreOptions }
+export const StoreEnv = Type.Object({
+  BAZAAR_STRIPE_URL: Type.String({ default: 'https://api.stripe.com' }),
+})
 
 /** The online store: listings, the storefront, checkout, payments, and email. */
-export function createStoreFeature(core: FeatureContext, options: StoreOptions): Feature & { hooks: StoreHooks } {
+export const setUpOnlineStore: FeatureSetup = async ({ isClassroom, dataDirectory, currency }, env) => {
+  // A classroom demo has no online store, because nobody pays there.
+  if (isClassroom) return null
+
+  const stripeUrl = readConfig(StoreEnv, env).BAZAAR_STRIPE_URL
+  const legacyFiles = await LegacyStoreFiles.read(dataDirectory, currency)
+  return core => createStoreFeature(core, { stripeUrl, legacyFiles })
+}
+
+function createStoreFeature(core: FeatureContext, options: StoreOptions): Feature {
   const mirror = new CatalogMirror({ catalogs: core.catalogPool, getSeenIndex: () => core.cache.highestSeenIndex })
   const services = createStoreServices(core, mirror, options)
   const { shared, publicUrl, buyers, queries, clockGuard, clock, warn } = core
@@ -56,7 +68,7 @@ export function createStoreFeature(core: FeatureContext, options: StoreOptions):
       return emails.job.run(readIndex, signal)
     },
     stop: () => emails.job.stop(),
-    hooks: {
+    storeHooks: {
       get exists() {
         return store.exists
       },

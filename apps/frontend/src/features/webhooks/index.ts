@@ -2,14 +2,16 @@ import { recordPaths } from '@bazaar/contract'
 import { readLocalWebhooks, readWebhooks } from '@bazaar/data-directory'
 import { BacklogAge } from '../../cluster/backlog-age.ts'
 import type { SharedState } from '../../records/shared-state.ts'
-import type { Feature } from '../../wiring/feature.ts'
+import type { Feature, FeatureSetup } from '../../wiring/feature.ts'
 import type { FeatureContext } from '../../wiring/feature-context.ts'
 import { getWebhookAlerts } from './alerts.ts'
 import { WebhookBacklog } from './backlog.ts'
 import { WebhookDispatcher } from './dispatcher.ts'
 
 /** Delivers order events to the owner's webhooks. */
-export function createWebhooksFeature(core: FeatureContext): Feature {
+export const setUpWebhooks: FeatureSetup = () => createWebhooksFeature
+
+function createWebhooksFeature(core: FeatureContext): Feature {
   const webhooks = new WebhookDispatcher(core)
   const backlog = new WebhookBacklog(core)
   const backlogAge = new BacklogAge('webhook events', (endIndex, signal) => backlog.findOldest(endIndex, signal), core)
