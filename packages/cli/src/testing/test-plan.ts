@@ -53,6 +53,7 @@ const quickFiles = [
   'test/repo/languages.test.ts',
   'test/repo/limits.test.ts',
   'test/repo/manifests.test.ts',
+  'test/repo/release-paths.test.ts',
   'test/repo/workflows.test.ts',
   'test/simulation/simulation.test.ts',
   'test/store/catch-up.test.ts',

@@ -1,0 +1,29 @@
+/**
+ * Before `upgrade` and `deploy` accept a commit, they look for some paths in it to see what it supports. The releases
+ * that are already installed can't learn other paths, so these are written out, and must never change.
+ */
+import { readdirSync, readFileSync, statSync } from 'node:fs'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import t from 'tap'
+
+const repoRoot = fileURLToPath(new URL('../..', import.meta.url))
+
+t.test('the files that releases look for exist', async t => {
+  for (const path of ['packages/cli/src/commands/upgrade.ts', 'packages/cluster/src/machine-link.ts']) {
+    t.ok(statSync(join(repoRoot, path), { throwIfNoEntry: false })?.isFile(), path)
+  }
+})
+
+t.test('the folders that releases look for have a file, without which git would drop them', async t => {
+  for (const path of ['apps/frontend/src/store', 'infra/instance']) {
+    const entries = readdirSync(join(repoRoot, path), { withFileTypes: true })
+    const hasFile = entries.some(entry => entry.isFile() && !entry.name.startsWith('.'))
+    t.ok(hasFile, path)
+  }
+})
+
+t.test('releases can read the newest log format from the source', async t => {
+  const source = readFileSync(join(repoRoot, 'packages/client/src/log-entry.ts'), 'utf8')
+  t.match(source, /^export const newestFormat = \d+$/m)
+})
