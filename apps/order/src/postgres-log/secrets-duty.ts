@@ -1,4 +1,4 @@
-import { Impairment, type LeaderDuty } from './log/leader-duty.ts'
+import { Impairment, type LeaderDuty } from '../log/leader-duty.ts'
 
 /** The leader's server needs the shop's secrets for emails, refunds, and webhooks. Its frontend checks them. */
 export class SecretsDuty implements LeaderDuty {
