@@ -1,5 +1,6 @@
 import t from 'tap'
-import { findPossibleImpairment, Impairment } from '../../src/log/leader-duty.ts'
+import { Impairment } from '../../src/log/leader-duty.ts'
+import { findPossibleImpairment } from '../../src/postgres-log/log/impairments.ts'
 import { SecretsDuty } from '../../src/postgres-log/secrets-duty.ts'
 
 t.test('only a definite answer changes whether the secrets count as locked', async t => {

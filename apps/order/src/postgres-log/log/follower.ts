@@ -1,7 +1,8 @@
 import { systemClock as clock, remoteLeaderName, sleep } from '@bazaar/contract'
-import { findPossibleImpairment, findWorstImpairment, Impairment } from '../../log/leader-duty.ts'
+import { Impairment } from '../../log/leader-duty.ts'
 import type { PostgresSession } from '../database/session.ts'
 import { type Candidate, tryTakeOver } from './candidate.ts'
+import { findPossibleImpairment, findWorstImpairment } from './impairments.ts'
 import { databasePollIntervalMs, writeTimeoutMs } from './member.ts'
 
 /** After this long without a new log line, a follower's polling slows down to `idlePollIntervalMs`. */
