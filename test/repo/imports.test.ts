@@ -200,6 +200,15 @@ t.test('in the order app, only main.ts and the tools choose an implementation of
   })
 })
 
+t.test("the order app's main.ts imports only the index.ts of postgres-log, and loads it lazily", async t => {
+  const { code = '' } = sourceFiles.find(({ path }) => path === 'apps/order/src/main.ts') ?? {}
+  const findPostgresImports = (text: string) => parseImports(text).filter(name => name.includes('/postgres-log/'))
+  const eagerCode = code.replace(/^import type [^']+'[^']+'|\bimport\(/gm, '')
+
+  t.strictSame([...new Set(findPostgresImports(code))], ['./postgres-log/index.ts'])
+  t.strictSame(findPostgresImports(eagerCode), [])
+})
+
 t.test('every import is relative, a declared dependency, or a module with the node: prefix', async t => {
   assertNoViolations(t, ({ workspace, imports }) => {
     const { dependencies, devDependencies, optionalDependencies } = readManifest(workspace)
