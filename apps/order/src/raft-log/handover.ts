@@ -1,12 +1,12 @@
 import type { Clock } from '@bazaar/contract'
 import type { MemberId } from '@bazaar/raft'
-import { DiskShortage } from '../log/disk-shortage.ts'
+import { Limitation } from '../log/limitation.ts'
 import { maxDiskFullLeaderMs } from '../log/replicated-log.ts'
 
 /** A leader counts on a peer only if the peer has responded within two idle heartbeats. */
 const maxPeerSilenceMs = 1000
 
-/** How long a replica lets others go first, for each stage of its `DiskShortage`. It outlasts an election timeout. */
+/** How long a replica lets others go first, for each stage of its `Limitation`. It outlasts an election timeout. */
 const headStartMs = 1500
 
 /** How long a leader that gave way asks for no votes. It outlasts the wait of any replica that is better off. */
@@ -26,7 +26,7 @@ interface Peer extends PeerReport {
 }
 
 /**
- * Moves the lead to the replica with the smallest `DiskShortage`. A leader gives way once a peer has been better off
+ * Moves the lead to the replica with the smallest `Limitation`. A leader gives way once a peer has been better off
  * for a while, and could be elected. Otherwise, an election would only interrupt the work that is still possible.
  */
 export class Handover {
@@ -55,12 +55,12 @@ export class Handover {
    * Whether this replica should ask for no votes yet. A leader that falls silent may have given way, so the replicas
    * that are better off go first. The others could otherwise pass the lead among themselves forever.
    */
-  shouldStandAside(shortage: DiskShortage): boolean {
-    if (shortage === DiskShortage.none) return false
+  shouldStandAside(limitation: Limitation): boolean {
+    if (limitation === Limitation.none) return false
 
     const now = this.#clock.now()
     if (now - this.#gaveWayAtMs < standAsideMs) return true
-    return this.#leader !== null && now - this.#leaderSeenAtMs < shortage * headStartMs
+    return this.#leader !== null && now - this.#leaderSeenAtMs < limitation * headStartMs
   }
 
   notePeer(id: MemberId, report: PeerReport): void {

@@ -1,5 +1,5 @@
 import { type Clock, maxRecordBodyBytes } from '@bazaar/contract'
-import { DiskShortage } from '../log/disk-shortage.ts'
+import { Limitation } from '../log/limitation.ts'
 import type { BodyDirectory } from './body-directory.ts'
 
 /** Bodies leave a tenth of the disk to the order log, within these bounds. */
@@ -23,7 +23,7 @@ type DiskSpace = Awaited<ReturnType<BodyDirectory['getDiskSpace']>>
 export class BodySpace {
   readonly #directory: Pick<BodyDirectory, 'getDiskSpace'>
   readonly #clock: Clock
-  #measuredShortage: DiskShortage = DiskShortage.none
+  #measuredShortage: Limitation = Limitation.none
   #nextMeasurementAtMs = Number.NEGATIVE_INFINITY
   #failedAtMs = Number.NEGATIVE_INFINITY
 
@@ -42,10 +42,10 @@ export class BodySpace {
   }
 
   /** Returns the latest finding without waiting, and measures again in the background if that is due. */
-  getShortage(): DiskShortage {
+  getShortage(): Limitation {
     const now = this.#clock.now()
     if (now >= this.#nextMeasurementAtMs) void this.#measure()
-    return now - this.#failedAtMs < failedWriteMemoryMs ? DiskShortage.allBodies : this.#measuredShortage
+    return now - this.#failedAtMs < failedWriteMemoryMs ? Limitation.allBodies : this.#measuredShortage
   }
 
   async #measure(): Promise<void> {
@@ -54,14 +54,14 @@ export class BodySpace {
     // No body is stored on a disk that can't be measured.
     this.#measuredShortage = await this.#directory.getDiskSpace().then(
       space => this.#toShortage(space),
-      () => DiskShortage.allBodies,
+      () => Limitation.allBodies,
     )
     this.#nextMeasurementAtMs = this.#clock.now() + measureIntervalMs
   }
 
-  #toShortage(space: DiskSpace): DiskShortage {
-    const getMargin = (shortage: DiskShortage) => (this.#measuredShortage >= shortage ? recoveryMarginBytes : 0)
-    const { none, largeBodies, allBodies } = DiskShortage
+  #toShortage(space: DiskSpace): Limitation {
+    const getMargin = (shortage: Limitation) => (this.#measuredShortage >= shortage ? recoveryMarginBytes : 0)
+    const { none, largeBodies, allBodies } = Limitation
 
     if (getSpareBytes(space, minLargeBodyBytes - 1) < getMargin(allBodies)) return allBodies
     return getSpareBytes(space, maxRecordBodyBytes) < getMargin(largeBodies) ? largeBodies : none

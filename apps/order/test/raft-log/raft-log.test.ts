@@ -9,7 +9,7 @@ import { assertShape } from '../../../../test/support/assert-shape.ts'
 import { createTempDirectory } from '../../../../test/support/temp-directory.ts'
 import { waitFor } from '../../../../test/support/wait.ts'
 import { realDisk } from '../../src/log/disk.ts'
-import { DiskShortage } from '../../src/log/disk-shortage.ts'
+import { Limitation } from '../../src/log/limitation.ts'
 import { createLogEntry, LogFile } from '../../src/log/log-file.ts'
 import { maxBytesPerBatch, maxDiskFullLeaderMs, maxLinesPerBatch } from '../../src/log/replicated-log.ts'
 import { checkpointIntervalMs, maxQueuedMessages, RaftLog } from '../../src/raft-log/raft-log.ts'
@@ -505,8 +505,8 @@ t.test("a leader with a full disk stays if its peers couldn't replace it, and co
 })
 
 t.test("a leader that can't store bodies gives way once, and only to peers with more room", async t => {
-  const { none, largeBodies, allBodies } = DiskShortage
-  const cases: [shortages: DiskShortage[], electionCount: number, countOnceFreed: number][] = [
+  const { none, largeBodies, allBodies } = Limitation
+  const cases: [shortages: Limitation[], electionCount: number, countOnceFreed: number][] = [
     [[allBodies, none, none], 1, 1],
     [[largeBodies, none, none], 1, 1],
     [[allBodies, largeBodies, largeBodies], 1, 2],
@@ -554,9 +554,9 @@ t.test('a leader with a silent frontend gives way once, unless its peers have do
 })
 
 t.test('one election makes the best replica the leader, and no other follows', async t => {
-  const { none, largeBodies, allBodies } = DiskShortage
+  const { none, largeBodies, allBodies } = Limitation
   // Each list begins with replica 1. The last replica leads at first, and higher numbers usually win elections.
-  const cases: [states: (DiskShortage | 'down')[], leaderId: number][] = [
+  const cases: [states: (Limitation | 'down')[], leaderId: number][] = [
     [[none, allBodies, allBodies], 1],
     [[none, 'down', allBodies], 1],
     [[none, largeBodies, allBodies], 1],
@@ -583,7 +583,7 @@ t.test('one election makes the best replica the leader, and no other follows', a
 t.test('under steady orders, one election moves the lead to a replica that gets its entries late', async t => {
   const { clock, leader, followers, propose } = await startMemoryCluster()
   const { term } = leader.log.leadership
-  for (const { log } of [leader, followers[1]]) log.getBodyShortage = () => DiskShortage.allBodies
+  for (const { log } of [leader, followers[1]]) log.getBodyShortage = () => Limitation.allBodies
 
   // Replica 1 is farther away, so the leader forms its majority with replica 2.
   const [{ transport }] = followers
@@ -604,7 +604,7 @@ t.test('a leader stays if too few replicas can vote for the one that is better o
   const { leadership } = leader.log
   for (const { file } of followers.slice(1)) file.isFull = true
   void propose('a')
-  leader.log.getBodyShortage = () => DiskShortage.allBodies
+  leader.log.getBodyShortage = () => Limitation.allBodies
 
   await clock.advance(20_000)
   t.strictSame(leader.log.leadership, leadership)
@@ -617,7 +617,7 @@ t.test('a leader stays until the replica that is better off has caught up', asyn
   const { onMessage } = transport
   transport.onMessage = message => onMessage({ ...message, count: 0, entries: [] } as Message)
   void propose(...Array<string>(2 * maxLinesPerBatch).fill('a'))
-  for (const { log } of [leader, other]) log.getBodyShortage = () => DiskShortage.allBodies
+  for (const { log } of [leader, other]) log.getBodyShortage = () => Limitation.allBodies
 
   await clock.advance(5000)
   t.strictSame(leader.log.leadership, leadership)
@@ -630,7 +630,7 @@ t.test('a leader stays until the replica that is better off has caught up', asyn
 t.test('replicas that are all short of space replace a crashed leader at once, and a silent one later', async t => {
   for (const hasCrashed of [true, false]) {
     const { clock, replicas, leader, followers } = await startMemoryCluster()
-    for (const { log } of replicas) log.getBodyShortage = () => DiskShortage.allBodies
+    for (const { log } of replicas) log.getBodyShortage = () => Limitation.allBodies
     cutOff(leader)
     await clock.advance(10)
     if (hasCrashed) for (const { transport } of followers) transport.onDisconnected(leader.id)

@@ -1,9 +1,9 @@
 import t from 'tap'
 import { flushPromises, ManualClock } from '../../../../packages/contract/test/manual-clock.ts'
-import { DiskShortage } from '../../src/log/disk-shortage.ts'
+import { Limitation } from '../../src/log/limitation.ts'
 import { BodySpace, failedWriteMemoryMs, measureIntervalMs } from '../../src/records/body-space.ts'
 
-const { none, largeBodies, allBodies } = DiskShortage
+const { none, largeBodies, allBodies } = Limitation
 
 function setUp() {
   const clock = new ManualClock()
@@ -13,7 +13,7 @@ function setUp() {
 
 t.test('a shortage begins when bodies stop fitting, and ends only with room to spare', async t => {
   const { clock, disk, space } = setUp()
-  const shortages: DiskShortage[] = []
+  const shortages: Limitation[] = []
 
   for (const freeMiB of [131, 129, 65, 50, 65, 70, 131, 140]) {
     disk.freeBytes = freeMiB * 2 ** 20

@@ -1,5 +1,8 @@
-/** What a replica's disk or frontend keeps it from doing. Replicas of different releases exchange these numbers. */
-export const DiskShortage = {
+/**
+ * What a replica's disk or frontend keeps it from doing; higher is worse. Replicas of different releases exchange these
+ * numbers, in the `diskShortage` field of an append response.
+ */
+export const Limitation = {
   none: 0,
   /** It can't store large bodies, such as images. */
   largeBodies: 1,
@@ -11,4 +14,4 @@ export const DiskShortage = {
   everything: 3,
 } as const
 
-export type DiskShortage = (typeof DiskShortage)[keyof typeof DiskShortage]
+export type Limitation = (typeof Limitation)[keyof typeof Limitation]
