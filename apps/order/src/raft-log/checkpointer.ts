@@ -1,0 +1,81 @@
+import { isDeepStrictEqual } from 'node:util'
+import type { Clock, Timer } from '@bazaar/contract'
+import { isDiskFull } from '@bazaar/service'
+import type { LogFile } from '../log/log-file.ts'
+import type { PeerFormats } from './peer-formats.ts'
+import type { StateFile } from './recovery.ts'
+
+/** How often the log file is synced and its progress is saved in the state file. */
+export const checkpointIntervalMs = 1000
+
+interface CheckpointerDeps {
+  readonly clock: Clock
+  readonly logFile: Pick<LogFile, 'checkpoint' | 'syncedBytes' | 'syncedIndex'>
+  readonly stateFile: StateFile
+  readonly peerFormats: Pick<PeerFormats, 'known'>
+  readonly getAppliedIndex: () => number
+  /** False while a Raft event is being handled, which may be saving the state or truncating the log. */
+  readonly maySaveState: () => boolean
+  /** Called for any error but a full disk. */
+  readonly onError: (error: unknown) => void
+}
+
+/** Syncs the log file, and saves how much of the log is synced and committed, and the peers' formats. */
+export class Checkpointer {
+  readonly #deps: CheckpointerDeps
+  #timer: Timer | null = null
+  #hasFailed = false
+  #isStopped = false
+
+  constructor(deps: CheckpointerDeps) {
+    this.#deps = deps
+  }
+
+  /** The log's last block may still have had room, although the disk is too full to save a vote. */
+  get hasFailed(): boolean {
+    return this.#hasFailed
+  }
+
+  /** Call this whenever there is something new to save. */
+  schedule(): void {
+    if (this.#isStopped) return
+
+    this.#timer ??= this.#deps.clock.setTimer(() => {
+      this.#timer = null
+      void this.run()
+    }, checkpointIntervalMs)
+  }
+
+  /** Makes a checkpoint now. Schedules another until one finds nothing to do, which also retries on a full disk. */
+  async run(): Promise<void> {
+    const { logFile, stateFile, getAppliedIndex, maySaveState, onError } = this.#deps
+    try {
+      await logFile.checkpoint()
+
+      const { syncedBytes, syncedIndex } = logFile
+      const commitIndex = Math.min(getAppliedIndex(), syncedIndex)
+      const { state, isSaved } = stateFile
+      const peerFormats = this.#deps.peerFormats.known
+      const hasSameProgress = state.syncedBytes === syncedBytes && state.commitIndex === commitIndex
+      const isUpToDate = isSaved && hasSameProgress && isDeepStrictEqual(state.peerFormats ?? {}, peerFormats)
+      this.#hasFailed &&= !isUpToDate
+      if (isUpToDate) return
+
+      if (maySaveState()) {
+        await stateFile.save({ syncedBytes, commitIndex, peerFormats })
+        this.#hasFailed = false
+      }
+    } catch (error) {
+      if (isDiskFull(error)) this.#hasFailed = true
+      else onError(error)
+    }
+
+    this.schedule()
+  }
+
+  /** Schedules no more checkpoints. `run` can still make a last one. */
+  stop(): void {
+    this.#isStopped = true
+    if (this.#timer !== null) this.#deps.clock.clearTimer(this.#timer)
+  }
+}
