@@ -9,10 +9,10 @@ import {
   type SalesReportPage,
 } from '@bazaar/contract'
 import t from 'tap'
-import { createSeededRandom } from '../../../packages/lab/src/workload/seeded-random.ts'
-import { assertShape } from '../../../test/support/assert-shape.ts'
-import { OrderReader } from '../src/order-reader.ts'
-import { createTestShop, secondPrice, testPrice } from './fixtures/test-shop.ts'
+import { createSeededRandom } from '../../../../packages/lab/src/workload/seeded-random.ts'
+import { assertShape } from '../../../../test/support/assert-shape.ts'
+import { OrderReader } from '../../src/order-reader.ts'
+import { createTestShop, secondPrice, testPrice } from '../fixtures/test-shop.ts'
 
 const hourMs = 60 * 60 * 1000
 
