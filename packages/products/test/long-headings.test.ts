@@ -92,3 +92,28 @@ t.test('two columns that compete for a field are offered for the owner to choose
   const { columns } = await read('Price;Qty;Stock;Name\n9;1;2;Mug').catch((error: ProductFileError) => error)
   t.hasStrict(columns, [{ role: 'price' }, { role: 'quantity' }, { role: 'quantity' }])
 })
+
+t.test('headings from a database, such as category_name, are known', async t => {
+  for (const heading of split(
+    'category_name|Category Name|categoryName|item_category|product_category_name|Kategoriename',
+  )) {
+    const { listings, notes } = await read(`Name;Price;category_id;${heading}\nMug;9;;Kitchen`)
+    t.strictSame([listings[0]?.category, notes], ['Kitchen', ['not used: "category_id"']], heading)
+  }
+
+  const { products, listings, notes } = await read(
+    'product_sku;item_title;item_price;item_description;product_image;size_name;product_color\n' +
+      'T-1;Tee;9;Soft;https://example.com/a.jpg;S;Red',
+  )
+  t.strictSame([products, notes], [[{ name: 'T-1', price: 9, title: 'Tee' }], []])
+  t.hasStrict(listings[0], {
+    description: 'Soft',
+    imageUrls: ['https://example.com/a.jpg'],
+    options: [
+      { name: 'size', values: ['S'] },
+      { name: 'color', values: ['Red'] },
+    ],
+  })
+
+  t.equal((await read('Name;Price;category_name;Category\nMug;9;A;B')).listings[0]?.category, 'B', 'a plain one wins')
+})

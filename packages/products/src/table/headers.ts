@@ -3,6 +3,9 @@ import { mapListingFields } from '@bazaar/contract/store/listing-rules'
 /** Returns each header with and without a number after it, as in "Image" and "Image 2". */
 const numbered = (headers: string) => headers.replaceAll(/\S+/g, '$& $&#')
 
+/** Returns each header as databases and shop systems qualify it, as in `product_category` and `item_category`. */
+const prefixed = (headers: string) => headers.replaceAll(/\S+/g, 'product$& item$& article$&')
+
 /**
  * The headers of the columns that describe a listing, as `normalizeHeader` spells them: those of Shopify, of
  * WooCommerce in its translations, and of handmade lists in seven languages. Earlier entries win.
@@ -13,12 +16,18 @@ export const listingHeaderAliases = {
   markdown: ['descriptionmarkdown'],
   shortDescription: [
     'shortdescription kurzbeschreibung descripcioncorta descriptioncourte brevedescrizione descrizionebreve kortebeschrijving descricaocurta descricaobreve',
+    `descriptionshort ${prefixed('shortdescription')}`,
   ],
   description: [
     'bodyhtml description productdescription longdescription beschreibung produktbeschreibung artikelbeschreibung descripcion descrizione beschrijving omschrijving descricao',
+    `descriptionhtml descriptionlong fulldescription ${prefixed('description longdescription')}`,
   ],
   category: [
     'category categories productcategory kategorie kategorien warengruppe categorie categoria categorias categorieen',
+    `categoryname categorynames categorytitle categorypath maincategory ${prefixed('category categories categoryname')}`,
+    'kategoriename produktkategorie artikelkategorie nomcategorie nomdecategorie nomdelacategorie categorieduproduit ' +
+      'nombrecategoria nombredecategoria nombredelacategoria categoriadelproducto nomecategoria nomedellacategoria ' +
+      'categoriaprodotto nomedacategoria categoriadoproduto categorienaam productcategorie',
   ],
   imagePosition: ['imageposition'],
   variantImage: ['variantimage variantimageurl variantenbild'],
@@ -28,6 +37,7 @@ export const listingHeaderAliases = {
         'bild bilder bildurl bildurls foto fotos urlimage urldelimage imagen imagenes urlimagen urldeimagen urldelaimagen ' +
         'immagine immagini urlimmagine afbeelding afbeeldingen afbeeldingurl imagem imagens urlimagem urldaimagem',
     ),
+    numbered(`mainimage mainimageurl pictureurl ${prefixed('image images imageurl imageurls photo picture')}`),
   ],
   position: ['position sortorder reihenfolge posicion posizione positie posicao'],
   draft: ['draft entwurf brouillon borrador bozza concept rascunho hidden'],
@@ -55,6 +65,7 @@ export const listingHeaderAliases = {
       'variation variations varianten variantes varianti variacion variazione variatie variacao ' +
       'size große grosse groesse taille talla tamano taglia misura maat tamanho ' +
       'color colour farbe couleur colore kleur cor material matiere materiale materiaal style stil estilo stile stijl format formato',
+    `sizename colorname colourname materialname ${prefixed('size color colour material')}`,
   ],
   id: [
     'id token productid itemid articleid jeton identifiant identificador identificativo',
