@@ -134,3 +134,21 @@ t.test("the review names a price list's SKUs that the shop lacks", async t => {
   await page.getByRole('button', { name: 'Import 1 product' }).waitFor()
   t.match(await page.getByRole('main').textContent(), /skipped because the file has only prices: "SPOON"/)
 })
+
+t.test('a stock count without prices changes only the stock, also after an edit during the review', async t => {
+  await chooseFile('\ufeffSKU;Name;Quantity;Category\r\nPlate;Old plate;6;Old\r\nSPOON;Spoon;3;\r\n')
+  await page.getByText('This file has no prices', { exact: true }).waitFor()
+  t.match(await page.getByRole('main').textContent(), /skipped because the file has no prices: "SPOON"/)
+  await assertAccessible(t, 'the stock count')
+
+  const listings = await shop.requestOrThrow('GET', '/listings')
+  await page.getByRole('switch', { name: 'Update stock from the file' }).click()
+  await shop.requestOrThrow('PUT', '/products', [{ name: 'Plate', title: 'Dinner plate', price: 11 }])
+  await clickButton('Import 1 product')
+  await waitForHeading('Import complete')
+
+  t.hasStrict(await shop.requestOrThrow('GET', '/products/Plate'), { title: 'Dinner plate', price: 11, quantity: 6 })
+  t.equal((await shop.request('GET', '/products/SPOON')).status, 404)
+  t.equal((await shop.requestOrThrow('GET', '/listings')).length, listings.length)
+  t.strictSame(browserErrors, [])
+})

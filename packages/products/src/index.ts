@@ -5,7 +5,7 @@ export {
 } from './export/csv-export.ts'
 export { createLocalTimeFormatter, exportPaymentsCsv } from './export/payments-csv.ts'
 export { exportSalesCsv, listSalesAdjustments } from './export/sales-csv.ts'
-export { type ImportOptions, type ImportPlan, planImport } from './import/import-plan.ts'
+export { type ImportOptions, type ImportPlan, planImport, planStockCount } from './import/import-plan.ts'
 export { type ProductFile, type ReadProductsOptions, readProducts } from './import/product-file.ts'
 export { createSkippedMatcher } from './import/skipped-products.ts'
 export { type DecimalSeparator, getUsualDecimalSeparator, type ParsedAmount, parseAmount } from './model/amount.ts'

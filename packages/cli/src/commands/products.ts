@@ -46,7 +46,7 @@ export const productsCommand = defineCommand({
       description: 'the Excel (.xlsx), CSV, or JSON file to import, or the CSV file to export to',
     },
     counted: booleanOption(
-      'treat the quantities in the file as a fresh stock count; by default, existing products keep their stock',
+      'treat the quantities in the file as a fresh stock count, which needs no prices; by default, existing products keep their stock',
     ),
     stock: stringOption(
       'N',

@@ -1,6 +1,6 @@
 import { once } from 'node:events'
 import { type ClusterSettings, listReplicaDirectories, type SupervisorNotice, startCluster } from '@bazaar/cluster'
-import { bazaarVersion, getCurrencyDecimals, shopSettings } from '@bazaar/contract'
+import { bazaarVersion, getCurrencyDecimals, getSystemTimeZone, shopSettings, toLocalDate } from '@bazaar/contract'
 import { isClassroomShop, readKeyPairOrSaved } from '@bazaar/data-directory'
 import type { ProductFile, ReadProductsOptions, SkippedProduct } from '@bazaar/products'
 import {
@@ -78,6 +78,8 @@ export const upCommand = defineCommand({
     const productFile = await loadSeedProducts(options.products, {
       overrides: columnOverrides,
       savedMappings: await loadColumnMappings(options.data),
+      // The shop isn't running yet, so it can't be asked for a time zone that was chosen later.
+      today: toLocalDate(Date.now(), options.timeZone || getSystemTimeZone()),
       currency: options.currency,
       decimals: getCurrencyDecimals(options.currency) ?? undefined,
     })

@@ -1,11 +1,13 @@
 import { ClusterError, fetchLogFormat } from '@bazaar/cluster'
-import { getCurrencyDecimals } from '@bazaar/contract'
+import { getCurrencyDecimals, toLocalDate } from '@bazaar/contract'
 import {
   formatErrorList,
   formatTruncatedList,
   type ImportPlan,
   type PlannedListing,
+  type ProductFile,
   planImport,
+  planStockCount,
   quoteValue,
   type ShopListing,
 } from '@bazaar/products'
@@ -18,7 +20,7 @@ import {
   reuseImportedImages,
 } from '@bazaar/products/apply'
 import { CommandLineError, exitCodes, promptUser } from '@bazaar/terminal'
-import type { ShopConnection } from '../shop/shop-connection.ts'
+import { fetchShopTimeZone, type ShopConnection } from '../shop/shop-connection.ts'
 import { fetchShopInfo } from '../shop/shop-summary.ts'
 import { fetchAllListings, fetchAllProducts, fetchArchivedProducts } from './catalog.ts'
 import { createImportTarget } from './import-target.ts'
@@ -82,11 +84,16 @@ async function previewImport(shop: ShopConnection, path: string, flags: ImportFl
   const file = await readProductFile(path, {
     overrides: parseColumnOptions(flags.column),
     savedMappings: await loadColumnMappings(shop.dataDirectory),
+    today: toLocalDate(Date.now(), await fetchShopTimeZone(shop)),
     currency: shopInfo.currency,
     decimals: getCurrencyDecimals(shopInfo.currency) ?? undefined,
     includeDrafts: true,
     allowPartial: true,
+    allowStockCount: flags.counted,
   })
+  if (flags.replace && file.stockCount !== null) {
+    throw new CommandLineError(`${path} has no prices, so it can only correct the stock; leave out --replace`)
+  }
   if (flags.replace && file.errors.length > 0) {
     const problem = '--replace would deactivate the products of rows with errors; fix them, or leave it out'
     throw new ClusterError('PRODUCTS_UNREADABLE', `${problem}:\n  ${formatErrorList(file.errors)}`)
@@ -96,18 +103,7 @@ async function previewImport(shop: ShopConnection, path: string, flags: ImportFl
     throw new CommandLineError(`${problem}; use a spreadsheet export for stock counts`)
   }
 
-  const shopListings = file.listings.length === 0 ? [] : await fetchAllListings(shop)
-  const plan = planImport(file.products, await fetchAllProducts(shop), {
-    counted: flags.counted,
-    startingQuantity: flags.stock,
-    removeOthers: flags.replace,
-    replaceImages: flags['replace-images'],
-    isPriceList: file.isPriceList,
-    skippedProducts: file.skippedProducts,
-    archivedProducts: await fetchArchivedProducts(shop),
-    fileListings: reuseImportedImages(file.listings, shopListings, shop.status.url),
-    shopListings,
-  })
+  const { plan, shopListings } = await planFile(shop, file, flags)
 
   for (const line of [...file.notes, ...plan.lines]) console.log(line)
   if (plan.listings.length > 0) console.log(`product pages: ${formatTruncatedList(plan.listings.map(describeListing))}`)
@@ -125,6 +121,26 @@ async function previewImport(shop: ShopConnection, path: string, flags: ImportFl
   for (const error of file.errors) console.error(`skipped ${error}`)
   if (file.errors.length > 0) process.exitCode = exitCodes.failed
 
+  return { plan, shopListings }
+}
+
+async function planFile(shop: ShopConnection, file: ProductFile, flags: ImportFlags): Promise<PreparedImport> {
+  const shopListings = (file.stockCount ?? file).listings.length === 0 ? [] : await fetchAllListings(shop)
+  const shopProducts = await fetchAllProducts(shop)
+  if (file.stockCount !== null)
+    return { plan: planStockCount(file.stockCount, shopProducts, shopListings), shopListings }
+
+  const plan = planImport(file.products, shopProducts, {
+    counted: flags.counted,
+    startingQuantity: flags.stock,
+    removeOthers: flags.replace,
+    replaceImages: flags['replace-images'],
+    isPriceList: file.isPriceList,
+    skippedProducts: file.skippedProducts,
+    archivedProducts: await fetchArchivedProducts(shop),
+    fileListings: reuseImportedImages(file.listings, shopListings, shop.status.url),
+    shopListings,
+  })
   return { plan, shopListings }
 }
 

@@ -12,6 +12,7 @@ import {
 } from '../model/validation.ts'
 import { findShopNames } from './product-names.ts'
 import { createSkippedMatcher } from './skipped-products.ts'
+import type { CountedProduct, StockCount } from './stock-count.ts'
 
 export interface ImportPlan extends ListingPlan {
   /** The new products and the changed values of existing ones. `PUT /products` takes this list. */
@@ -22,10 +23,15 @@ export interface ImportPlan extends ListingPlan {
   gone: string[]
   /** How many new SKUs have no quantity in the file. They're sold out, unless there is a `startingQuantity`. */
   uncountedSkus: number
-  /** Names the products of a price list that the shop doesn't have. These notes are also in `lines`. */
+  /** Names the products of a price list or a stock count that the shop doesn't have. These notes are also in `lines`. */
   skipNotes: string[]
   /** A summary of the plan for the owner, with a line for each kind of change. */
   lines: string[]
+}
+
+interface StockCountPlan extends ImportPlan {
+  /** How many of the file's products the shop has. */
+  matchCount: number
 }
 
 export interface ImportOptions {
@@ -68,13 +74,7 @@ export function planImport(
   const notes: ImportNote[] = []
   const unknownProducts: ImportNote[] = []
 
-  const names = findShopNames(products, options.fileListings ?? [], shopProducts, shopListings)
-  const fileProducts = products.map(product => {
-    const name = names.get(product.name)
-    return name === undefined ? product : { ...product, name, title: getDisplayTitle(product) }
-  })
-
-  const matches = matchProducts(fileProducts, shopProducts, new Set(names.values()), options.fileListings ?? [])
+  const { names, fileProducts, matches } = findInShop(products, options.fileListings ?? [], shopProducts, shopListings)
   const fileListings = renameVariants(options.fileListings ?? [], names, matches, isPriceList)
   const unchangedTitles = findUnchangedTitles(fileListings, shopListings)
   const archivedByName = new Map(
@@ -129,6 +129,58 @@ export function planImport(
   const listingPlan = planListings(fileListings, shopListings, listingOptions, laterNotes)
 
   return { ...plan, ...listingPlan, skipNotes, lines: [...productLines, ...formatImportNotes(laterNotes)] }
+}
+
+/** Plans only stock corrections, so that applying the plan can't undo what others change in the meantime. */
+export function planStockCount(
+  { products, listings }: StockCount,
+  shopProducts: readonly ShopProduct[],
+  shopListings: readonly ShopListing[],
+): StockCountPlan {
+  const { fileProducts, matches } = findInShop(products, listings, shopProducts, shopListings)
+  const counts: ImportPlan['counts'] = []
+  const notes: ImportNote[] = []
+  const unknownProducts: ImportNote[] = []
+
+  for (const imported of fileProducts) {
+    const existing = matches.get(imported)
+    if (existing === undefined) {
+      const label = phrase('not in the shop, and skipped because the file has no prices')
+      unknownProducts.push([label, quoteValue(imported.name)])
+      continue
+    }
+
+    const { name, onShelf: onHand = existing.quantity } = existing
+    if (imported.quantity === undefined || imported.quantity === onHand) continue
+
+    counts.push({ name, counted: imported.quantity, seen: onHand })
+    notes.push(['counted', `${quoteValue(getDisplayTitle(existing))} ${onHand} → ${imported.quantity}`])
+  }
+
+  const skipNotes = formatCompleteNotes(unknownProducts)
+  const lines = [...formatImportNotes(notes), ...skipNotes]
+  const nothingElse = { changes: [], gone: [], listings: [], downloads: [], uncountedSkus: 0 }
+  return { ...nothingElse, counts, matchCount: matches.size, skipNotes, lines }
+}
+
+/** Gives the file's products the names that they have in this shop, and pairs them with the shop's products. */
+function findInShop<Product extends CountedProduct>(
+  products: readonly Product[],
+  fileListings: readonly ImportedListing[],
+  shopProducts: readonly ShopProduct[],
+  shopListings: readonly ShopListing[],
+): { names: Map<string, string>; fileProducts: Product[]; matches: Map<Product, ShopProduct> } {
+  const names = findShopNames(products, fileListings, shopProducts, shopListings)
+  const fileProducts = products.map(product => {
+    const name = names.get(product.name)
+    return name === undefined ? product : { ...product, name, title: getDisplayTitle(product) }
+  })
+
+  return {
+    names,
+    fileProducts,
+    matches: matchProducts(fileProducts, shopProducts, new Set(names.values()), fileListings),
+  }
 }
 
 function describeUnmatched(imported: ImportedProduct, archived: ShopProduct | undefined): ImportNote {
@@ -217,17 +269,17 @@ function diffProduct(
  * has no SKU. Adding SKUs to a file changes the names, so titles are compared as a fallback to avoid duplicates.
  * The names in `settled` get no fallback.
  */
-function matchProducts(
-  fileProducts: readonly ImportedProduct[],
+function matchProducts<Product extends CountedProduct>(
+  fileProducts: readonly Product[],
   shopProducts: readonly ShopProduct[],
   settled: ReadonlySet<string>,
   fileListings: readonly ImportedListing[],
-): Map<ImportedProduct, ShopProduct> {
+): Map<Product, ShopProduct> {
   // The shop's names are normalized again, because an older release may have stored them in another form.
   const byName = new Map(shopProducts.map(existing => [normalizeProductName(existing.name), existing]))
   const bySku = new Map(shopProducts.map(existing => [existing.sku, existing]))
   const byTitle = Map.groupBy(shopProducts, ({ title }) => title)
-  const matches = new Map<ImportedProduct, ShopProduct>()
+  const matches = new Map<Product, ShopProduct>()
 
   for (const imported of fileProducts) {
     const existing = byName.get(imported.name) ?? bySku.get(imported.name)

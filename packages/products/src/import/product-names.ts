@@ -16,7 +16,7 @@ const getVariantKey = (title: string, values: readonly string[]) => [title, ...v
  * have or get in this shop, by their names in the file, wherever their listings settle the question.
  */
 export function findShopNames(
-  fileProducts: readonly ImportedProduct[],
+  fileProducts: readonly Pick<ImportedProduct, 'name' | 'title'>[],
   fileListings: readonly ImportedListing[],
   shopProducts: readonly { name: string; title?: string; sku?: string }[],
   shopListings: readonly ShopListing[],

@@ -109,6 +109,30 @@ export function mapLongHeading(
   return true
 }
 
+/** A count sheet may have the expected stock in one column, and the counted stock in another. */
+const countedPattern = new RegExp(
+  `^${stockNoun}?${anyOf('counted physicalcount gezahlte?r? comptee? contad[oa] contat[oa] getelde?')}${stockNoun}?$`,
+)
+
+/** Chooses the column with the quantities of a stock count, unless the owner has. */
+export function mapCountHeading(
+  headers: readonly string[],
+  dataRows: readonly string[][],
+  mapping: HeaderMapping,
+): void {
+  if (mapping.overriddenFields.has('quantity')) return
+
+  const findMatches = (pattern: RegExp) =>
+    findUnknownColumns(headers, mapping).filter(column => pattern.test(toLetters(headers[column] ?? '')))
+
+  const counted = findMatches(countedPattern)
+  if (counted.length === 1) mapping.columns.quantity = counted
+  mapLongHeading('quantity', headers, dataRows, mapping)
+
+  const counts = findMatches(/^count$/)
+  if (mapping.columns.quantity.length === 0 && counts.length === 1) mapping.columns.quantity = counts
+}
+
 /** Narrows the headings of numeric columns to those that the owner most likely means. */
 export function pickLikelyHeadings(field: 'price' | 'quantity', headings: readonly string[]): string[] {
   const possible = headings.filter(heading => !otherNumberPattern.test(toLetters(heading)))

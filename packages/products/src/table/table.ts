@@ -23,7 +23,7 @@ import { decodeHtmlEntities, type Sheet, unescapeSpreadsheetText } from './csv.t
 import type { ProductField } from './export-formats.ts'
 import { mapExportIds } from './export-ids.ts'
 import { assertKnownLayout, mapTranslatedWooCommerce } from './layouts.ts'
-import { findLikelyStockHeadings, mapLongHeading, pickLikelyHeadings } from './long-headings.ts'
+import { findLikelyStockHeadings, mapCountHeading, mapLongHeading, pickLikelyHeadings } from './long-headings.ts'
 import { splitPriceCell } from './tax-words.ts'
 import { mapYesNoColumns } from './yes-no-columns.ts'
 
@@ -55,6 +55,8 @@ export interface ProductTable extends HeaderMapping {
   hasExportIds: boolean
   /** True if Bazaar exported the file for Shopify or WooCommerce. */
   isThirdPartyExport: boolean
+  /** True if the table has quantities but no prices. */
+  isStockCount: boolean
   /** Whether only the words in its heading say which column has the stock. */
   isStockInferred: boolean
   /** The unused columns that may have the stock, if none was recognized. */
@@ -82,28 +84,46 @@ export interface ProductRow {
   getList(column: number): string[]
 }
 
-/** Finds the first table with names and prices. If there is none, the error says what the closest match lacks. */
+/** Thrown if nothing is wrong with a file's headers, except that no table has both names and prices. */
+class MissingColumnError extends ProductFileError {}
+
+/**
+ * Finds the first table with names and prices, or else, with `allowStockCount`, the first with names and quantities.
+ * If there is none, the error says what the closest match lacks.
+ */
 export function findProductTable(
   sheets: readonly Sheet[],
   overrides: ColumnOverrides,
   savedMappings: SavedColumnMappings,
   hasThirdPartyColumns: (columns: readonly FileColumn[]) => boolean,
+  { allowStockCount }: { allowStockCount: boolean },
 ): ProductTable {
+  const search = (goal: SearchGoal) => searchSheets(sheets, overrides, savedMappings, hasThirdPartyColumns, goal)
+
   // A table with a usual heading for the price wins, even if it's further down or in a later sheet.
   try {
-    return searchSheets(sheets, overrides, savedMappings, hasThirdPartyColumns, { infersPrice: false })
+    return search('usual price')
   } catch {
-    return searchSheets(sheets, overrides, savedMappings, hasThirdPartyColumns, { infersPrice: true })
+    try {
+      return search('inferred price')
+    } catch (error) {
+      if (!allowStockCount || !(error instanceof MissingColumnError)) throw error
+      return search('stock count')
+    }
   }
 }
+
+/** What a table must have besides names. */
+type SearchGoal = 'usual price' | 'inferred price' | 'stock count'
 
 function searchSheets(
   sheets: readonly Sheet[],
   overrides: ColumnOverrides,
   savedMappings: SavedColumnMappings,
   hasThirdPartyColumns: (columns: readonly FileColumn[]) => boolean,
-  { infersPrice }: { infersPrice: boolean },
+  goal: SearchGoal,
 ): ProductTable {
+  const isStockCount = goal === 'stock count'
   let firstError: unknown = null
   let syntaxError: unknown = null
   const noTableMessage = phrase('the file has no header row; add one with columns such as name, price, and quantity')
@@ -119,7 +139,8 @@ function searchSheets(
         assertKnownLayout(cells, dataRows)
 
         const mapping = mapHeaders(cells, overrides, savedMappings)
-        if (infersPrice) mapLongHeading('price', cells, dataRows, mapping)
+        if (goal === 'inferred price') mapLongHeading('price', cells, dataRows, mapping)
+        if (isStockCount) mapCountHeading(cells, dataRows, mapping)
 
         const { columns, format } = mapping
         const isFromWooCommerce =
@@ -127,7 +148,7 @@ function searchSheets(
         const hasExportIds = mapExportIds(cells, dataRows, { ...mapping, isFromWooCommerce }, overrides)
 
         const hasNameColumn = columns.title.length + columns.sku.length > 0
-        if (hasNameColumn && columns.price.length > 0) {
+        if (hasNameColumn && columns[isStockCount ? 'quantity' : 'price'].length > 0) {
           const inspected = readTopRows(sheet, maxInspectedRows)
           const allRows = inspected.topRows.slice(index + 1)
           assertKnownLayout(cells, allRows)
@@ -145,7 +166,7 @@ function searchSheets(
           const rows = iterateRows(isComplete ? { ...sheet, rows: () => inspected.topRows } : sheet, header)
           const outsideNotes = [...noteSkusAboveHeader(sheet, header, topRows), ...noteOtherSheets(sheets, sheet)]
           const origin = { isFromWooCommerce, hasExportIds, isThirdPartyExport }
-          const stock = { isStockInferred, likelyStockHeadings }
+          const stock = { isStockCount, isStockInferred, likelyStockHeadings }
           return { ...mapping, ...origin, ...stock, headers: cells, fileColumns, outsideNotes, rows }
         }
 
@@ -177,7 +198,7 @@ function createMissingColumnError(
   const unusedHeaders = columns.filter(({ role }) => role === 'not used').map(({ heading }) => heading)
   if (unusedHeaders.length === 0) {
     const details = { row: rowNumber, field: fieldLabels[field] }
-    return new ProductFileError(phrase('row {row}: the file has no {field} column; add one', details), columns)
+    return new MissingColumnError(phrase('row {row}: the file has no {field} column; add one', details), columns)
   }
 
   const fitting = unusedHeaders.filter(heading => valuesFit(field, getValues(heading)))
@@ -192,7 +213,7 @@ function createMissingColumnError(
     fix: candidates.length > 1 ? phrase('the values fit in {candidates}; {hint}', choices) : hint,
   })
 
-  return new ProductFileError(message, columns)
+  return new MissingColumnError(message, columns)
 }
 
 /** Whether most of a column's values could be prices or titles. A column of only zeros and ones is a yes or no. */

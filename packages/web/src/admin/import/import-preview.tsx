@@ -1,4 +1,4 @@
-import { type ImportPlan, type ProductFile, planImport } from '@bazaar/products'
+import { type ImportPlan, type ProductFile, planImport, planStockCount } from '@bazaar/products'
 import { listImageHosts, reuseImportedImages } from '@bazaar/products/apply'
 import type { ComponentChildren } from 'preact'
 import { useEffect, useMemo, useState } from 'preact/hooks'
@@ -78,7 +78,7 @@ function Review({ upload, loaded, reload }: { upload: Upload; loaded: LoadedCata
     shouldRemoveSamples: hasOnlySampleProducts.peek(),
   })
 
-  const file = useMemo(() => parseUpload(upload), [upload])
+  const file = useMemo(() => readUpload(upload, catalog), [upload, catalog])
   const [quantityText, setQuantityText] = useState('')
   const quantity = parseStartingQuantity(quantityText)
   const { plan, rows } = useMemo(
@@ -100,13 +100,19 @@ function Review({ upload, loaded, reload }: { upload: Upload; loaded: LoadedCata
     }
 
     rememberColumnRoles(upload)
-    void runImport({ ...choices, plan: { ...plan, counts }, shopListings: catalog.listings, productCount })
+    void runImport({
+      ...choices,
+      shouldRemoveSamples: choices.shouldRemoveSamples && file.stockCount === null,
+      plan: { ...plan, counts },
+      shopListings: catalog.listings,
+      productCount,
+    })
   }
 
   return (
     <>
       <PageHeader
-        title={getReviewTitle(file, rows.length + plan.counts.length)}
+        title={getReviewTitle(file, plan, rows.length + plan.counts.length)}
         subtitle={t('Nothing from <b>{file}</b> has been saved yet.', { file: upload.fileName })}
       >
         <ButtonLink href={buildHref('import')} label={t('Change file')} />
@@ -122,6 +128,13 @@ function Review({ upload, loaded, reload }: { upload: Upload; loaded: LoadedCata
       <div class="stack">
         <ErrorAlert error={error} />
         <FileProblems file={file} />
+        {file.stockCount !== null && (
+          <Notice isNeutral title={t('This file has no prices')}>
+            {t(
+              'It can only update the stock of existing products. Prices, titles, and product pages stay as they are.',
+            )}
+          </Notice>
+        )}
         {file.warnings.length > 0 && (
           <Notice title={t('Check which products go on sale')}>
             <MessageList messages={file.warnings} />
@@ -141,7 +154,7 @@ function Review({ upload, loaded, reload }: { upload: Upload; loaded: LoadedCata
           <ColumnMapping
             columns={file.columns}
             upload={upload}
-            hasProblems={file.products.length === 0 || file.stockHint !== null}
+            hasProblems={isEmpty(file) || file.stockHint !== null}
           />
         )}
         {rows.length > 0 && <PreviewTable rows={rows} />}
@@ -155,7 +168,26 @@ function Review({ upload, loaded, reload }: { upload: Upload; loaded: LoadedCata
   )
 }
 
+const isEmpty = ({ products, stockCount }: ProductFile): boolean => products.length === 0 && stockCount === null
+
+/**
+ * A file without prices is a stock count. If it has an unused column and only new products, it's more likely a product
+ * list whose price column wasn't recognized, so it gets the error that says how to choose one.
+ */
+function readUpload(upload: Upload, catalog: ProductsAndListings): ProductFile {
+  const file = parseUpload(upload, { allowStockCount: true })
+  if (file.stockCount === null) return file
+
+  const { matchCount } = planStockCount(file.stockCount, catalog.products, catalog.listings)
+  const isProductList = matchCount === 0 && file.columns.some(({ role }) => role === 'not used')
+  return isProductList || file.isThirdPartyExport ? parseUpload(upload) : file
+}
+
 function planUpload(file: ProductFile, catalog: ProductsAndListings, choices: Choices, startingQuantity: number) {
+  if (file.stockCount !== null) {
+    return { plan: planStockCount(file.stockCount, catalog.products, catalog.listings), rows: [] }
+  }
+
   const replacesSamples = choices.shouldRemoveSamples && hasOnlySampleProducts.peek()
   const shopProducts = replacesSamples ? [] : catalog.products
 
@@ -170,8 +202,9 @@ function planUpload(file: ProductFile, catalog: ProductsAndListings, choices: Ch
   return { plan, rows: buildPreviewRows(plan, shopProducts) }
 }
 
-function getReviewTitle({ products }: ProductFile, changeCount: number): string {
-  if (products.length === 0) return t('This file can’t be imported yet')
+function getReviewTitle(file: ProductFile, { skipNotes }: ImportPlan, changeCount: number): string {
+  if (isEmpty(file)) return t('This file can’t be imported yet')
+  if (changeCount === 0 && skipNotes.length > 0) return t('Nothing to import')
   return changeCount === 0 ? t('Your products already match this file') : t('Review import')
 }
 
@@ -232,7 +265,7 @@ function ImportChoices({ file, plan, catalog, choices, onChange }: ImportChoices
     />
   )
 
-  const sampleCount = remainingSampleProducts.value.length
+  const sampleCount = file.stockCount === null ? remainingSampleProducts.value.length : 0
   const canReplaceImages =
     file.listings.some(({ imageUrls }) => imageUrls.length > 0) &&
     catalog.listings.some(({ images }) => images.length > 0)
@@ -259,5 +292,5 @@ function ImportChoices({ file, plan, catalog, choices, onChange }: ImportChoices
     sampleCount > 0 && renderToggle('shouldRemoveSamples', t('Remove {count} sample products', { count: sampleCount })),
   ].filter(Boolean)
 
-  return file.products.length > 0 && toggles.length > 0 ? <div class="card list">{toggles}</div> : null
+  return !isEmpty(file) && toggles.length > 0 ? <div class="card list">{toggles}</div> : null
 }
