@@ -39,13 +39,13 @@ async function saveCounts(counts: Record<string, number>): Promise<void> {
 
 t.test('net sales leave out the tax, and the tax before refunds has its own name', async t => {
   await goTo(`sales/${new Date().getUTCFullYear()}`)
-  const summary = await page.locator('.sums', { hasText: 'Net sales' }).textContent()
+  const summary = await page.locator('.sums', { hasText: 'Net payments' }).textContent()
   t.match(summary, 'Tax added at checkout€12.00')
   t.match(summary, 'Net payments€130.80Less tax−€11.00Net sales€119.80')
   t.match(await page.locator('.figures').textContent(), 'Tax€11.00')
 })
 
-t.test('Sales exports a row per product, and offers a date whatever the period is', async t => {
+t.test('Sales exports a row per product, and offers dates whatever the period is', async t => {
   const year = String(new Date().getUTCFullYear())
   await goTo(`sales/${year}`)
   const [file] = await Promise.all([page.waitForEvent('download'), clickButton('Export by product')])
@@ -66,13 +66,39 @@ t.test('Sales exports a row per product, and offers a date whatever the period i
   )
 
   const period = page.getByRole('combobox', { name: 'Period' })
-  await page.getByLabel('Single day').fill('2020-03-14')
+  await page.getByLabel('First day').fill('2020-03-14')
+  await page.getByLabel('Last day').fill('2020-03-14')
+  await clickButton('Show report')
   await page.getByText('No sales in this period').waitFor()
   t.equal(await period.inputValue(), '2020-03-14')
 
   await period.selectOption(year)
   await page.getByRole('heading', { name: 'Summary' }).waitFor()
-  t.equal(await page.getByLabel('Single day').inputValue(), '')
+  t.equal(await page.getByLabel('First day').inputValue(), `${year}-01-01`)
+})
+
+t.test('Sales takes a range of days, and says what is wrong with a bad one', async t => {
+  await goTo('day/2020-03')
+  await page.getByText('No sales in this period').waitFor()
+  await page.getByLabel('First day').fill('2020-09-15')
+  await clickButton('Show report')
+  await page.getByRole('alert').getByText('The first day is after the last day.').waitFor()
+  t.equal(await page.locator('.figures').count(), 0)
+  t.strictSame(await page.locator('.top button:disabled').allTextContents(), ['Print', 'Export', 'Export by product'])
+
+  await page.getByLabel('Last day').fill('2099-06-30')
+  await page.getByLabel('Last day').press('Enter')
+  await page.getByRole('heading', { name: 'Sales by year' }).waitFor()
+  t.equal(new URL(page.url()).hash, '#sales/2020-09-15_2099-06-30')
+  t.equal(
+    await page.locator('.sales-by-product .sums').textContent(),
+    'All products€120.00Shipping and other adjustments€21.80' +
+      'Other refunds and lost disputesYou paid back more than the value of the returned items.−€11.00' +
+      'Less tax−€11.00Net sales€119.80',
+  )
+
+  const [file] = await Promise.all([page.waitForEvent('download'), clickButton('Export')])
+  t.equal(file.suggestedFilename(), 'sales-2020-09-15_2099-06-30.csv')
 })
 
 t.test('"To ship" counts only parcels, and the Orders export ends with the tax', async t => {
@@ -181,5 +207,33 @@ t.test("Home's badge counts the rows of Needs attention, even before Home is ope
   const rows = page.getByRole('region', { name: 'Needs attention' }).locator('.tasks > *')
   await rows.getByText('Canceled, but not refunded').waitFor()
   t.equal(await rows.count(), rowCount)
+  t.strictSame(browserErrors, [])
+})
+
+t.test('staff see subtotals in Sales, and its printout has the store, the period, and every product', async t => {
+  const prices = { Friday: 150, Saturday: 200, ...Object.fromEntries([...'ABCDEFGHIJ'].map(name => [name, 1])) }
+  for (const [name, price] of Object.entries(prices)) {
+    await shop.requestOrThrow('PUT', `/products/${name}`, { price, quantity: 5 })
+  }
+  const days = ['Friday', 'Saturday']
+  const variants = days.map(name => ({ name, values: [name] }))
+  await shop.requestOrThrow('POST', '/listings', { title: 'Gala', options: [{ name: 'Day', values: days }], variants })
+  await shop.requestOrThrow('POST', '/orders', { lines: Object.keys(prices).map(name => ({ name, quantity: 2 })) })
+
+  const { token } = await shop.requestOrThrow('POST', '/tokens', { name: 'treasurer', may: ['orders'] })
+  const staff = await openPage(t, browser, `${shop.url}/shop#token=${token}`, { timezoneId: 'Asia/Tokyo' })
+  await staff.evaluate("location.hash = 'sales/2020-09-15_2099-06-30'")
+  const products = staff.locator('.sales-by-product .items > li:visible')
+  t.equal(await products.first().textContent(), 'Gala4 sold€700.00Friday2 sold€300.00Saturday2 sold€400.00')
+  t.equal(await products.count(), 10)
+
+  await staff.emulateMedia({ media: 'print' })
+  await staff.getByRole('heading', { name: 'Night Trains' }).waitFor()
+  t.match(
+    await staff.locator('main').innerText(),
+    /^Night Trains\s+Sales report: September 15, 2020\s–\sJune 30, 2099\s+Sales\s/,
+  )
+  t.equal(await products.count(), 13)
+  t.equal(await staff.locator('main :is(button, input, select):visible').count(), 0)
   t.strictSame(browserErrors, [])
 })

@@ -4,7 +4,7 @@ export {
   exportTargets,
 } from './export/csv-export.ts'
 export { createLocalTimeFormatter, exportPaymentsCsv } from './export/payments-csv.ts'
-export { exportSalesCsv, listSalesAdjustments } from './export/sales-csv.ts'
+export { exportSalesCsv, listSalesAdjustments, sumOtherRefunds } from './export/sales-csv.ts'
 export { type ImportOptions, type ImportPlan, planImport, planStockCount } from './import/import-plan.ts'
 export { type ProductFile, type ReadProductsOptions, readProducts } from './import/product-file.ts'
 export { createSkippedMatcher } from './import/skipped-products.ts'

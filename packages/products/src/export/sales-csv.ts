@@ -22,7 +22,7 @@ export function exportSalesCsv(sales: SalesReport, decimalSeparator?: DecimalSep
  * What was paid back beyond the value of the returned products. It's negative if less was, as for a discounted product
  * or an exchange. Older releases don't report what was paid back.
  */
-function sumOtherRefunds({ refund = 0, refunded = refund, chargedBack = 0 }: Partial<SalesReport>): number {
+export function sumOtherRefunds({ refund = 0, refunded = refund, chargedBack = 0 }: Partial<SalesReport>): number {
   return sumAmounts([refunded, chargedBack, -refund])
 }
 

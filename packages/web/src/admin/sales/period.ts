@@ -1,12 +1,15 @@
-import { addDays } from '@bazaar/contract/util/days'
+import { addDays, isDateOrTimestamp } from '@bazaar/contract/util/days'
 import { dateLocale, t } from '../../shared/i18n.ts'
 import { today } from '../state/time-zone.ts'
 import type { ReportDateRange } from './sales-report.ts'
 
-/** The time that a sales report covers. Its `id` is a date such as `2026-12-21`, its month or year, or `2026-Q4`. */
+/**
+ * The time that a sales report covers. Its `id` is a date such as `2026-12-21`, its month or year, `2026-Q4`, or a
+ * custom range such as `2026-09-01_2026-12-21`.
+ */
 export interface Period {
   id: string
-  unit: 'day' | 'month' | 'quarter' | 'year'
+  unit: 'day' | 'month' | 'quarter' | 'year' | 'custom'
   range: ReportDateRange
 }
 
@@ -18,6 +21,8 @@ const listedQuarters = 5
 
 const quarterPattern = /^2\d{3}-Q[1-4]$/
 
+const rangeSeparator = '_'
+
 const toQuarter = (month: string): string => `${month.slice(0, 4)}-Q${Math.ceil(Number(month.slice(5)) / 3)}`
 
 export function addMonths(month: string, months: number): string {
@@ -28,6 +33,11 @@ export function addMonths(month: string, months: number): string {
 
 /** Reads the period from the route, as in `#sales/yesterday` or `#sales/2026-11`. The default is this month. */
 export function parsePeriod(itemId: string | null): Period {
+  if (itemId?.includes(rangeSeparator)) {
+    const [from = '', ...rest] = itemId.split(rangeSeparator)
+    return { id: itemId, unit: 'custom', range: [from, rest.join(rangeSeparator)] }
+  }
+
   const id = resolvePeriodId(itemId ?? '')
 
   if (id.length === 'YYYY'.length) return { id, unit: 'year', range: getRange(`${id}-01`, 12) }
@@ -37,6 +47,17 @@ export function parsePeriod(itemId: string | null): Period {
   const firstMonth = addMonths(`${id.slice(0, 4)}-01`, (Number(id.at(-1)) - 1) * 3)
   return { id, unit: 'quarter', range: getRange(firstMonth, 3) }
 }
+
+export const toPeriodId = ([from, to]: ReportDateRange): string =>
+  from === to && isReportDate(from) ? from : from + rangeSeparator + to
+
+/** Tells the seller why a range that they typed has no report, or returns null if it has one. */
+export function describeRangeProblem([from, to]: ReportDateRange): string | null {
+  if (!isReportDate(from) || !isReportDate(to)) return t('Choose two valid dates in the years 2000 to 2999.')
+  return from > to ? t('The first day is after the last day. Change one of the dates.') : null
+}
+
+const isReportDate = (text: string): boolean => /^2\d{3}-\d\d-\d\d$/.test(text) && isDateOrTimestamp(text)
 
 /** The current period ends today. */
 function getRange(firstMonth: string, monthCount: number): ReportDateRange {
@@ -64,12 +85,19 @@ export function listPeriodIds(): string[] {
 }
 
 export function formatPeriod(id: string): string {
+  if (id.includes(rangeSeparator)) return t('Custom range')
   if (id === today.value) return t('Today')
   if (id === addDays(today.value, -1)) return t('Yesterday')
   if (id.length === 'YYYY'.length) return id
   if (quarterPattern.test(id)) return id.split('-').reverse().join(' ')
 
   return formatDate(id, id.length === 'YYYY-MM'.length ? { month: 'long', year: 'numeric' } : { dateStyle: 'long' })
+}
+
+/** Names the first and last day with their year, since "Today" means nothing on paper. */
+export function formatDateRange([from, to]: ReportDateRange): string {
+  const formatter = new Intl.DateTimeFormat(dateLocale, { dateStyle: 'long', timeZone: 'UTC' })
+  return formatter.formatRange(new Date(from), new Date(to))
 }
 
 /** Formats a date or month in UTC, because `Date` parses it as UTC. */

@@ -1,59 +1,15 @@
 import type { Sales } from '@bazaar/client'
 import type { Payment } from '@bazaar/contract'
-import { sumAmounts } from '@bazaar/contract/api/money'
-import { useState } from 'preact/hooks'
 import { translateAdjustmentTitle } from '../../shared/adjustments.ts'
 import { t } from '../../shared/i18n.ts'
 import { formatCurrency } from '../state/format.ts'
-import { Button } from '../ui/button.tsx'
 import { Card, SumRow } from '../ui/layout.tsx'
-import { Thumbnail } from '../ui/thumbnail.tsx'
 import { getNetPayments, getNetSales, sumPayments } from './sales-report.ts'
-
-/** How many products are listed until the seller asks for all of them. */
-const topProductCount = 10
 
 const paymentMethodLabels: ReadonlyMap<string, string> = new Map([
   ['cash', t('Cash')],
   ['card', t('Card')],
 ])
-
-/** Lists what buyers kept: returned items and canceled orders are subtracted. */
-export function TopProducts({ report }: { report: Sales }) {
-  const [showsAll, setShowsAll] = useState(false)
-  const products = report.data
-    .map(({ name, title = name, sold, returned, total, refund }) => {
-      return { name, title, units: sold - returned, returned, amount: sumAmounts([total, -refund]) }
-    })
-    .filter(({ units, amount }) => units !== 0 || amount !== 0)
-    .sort((a, b) => b.amount - a.amount)
-  if (products.length === 0) return null
-
-  const isTruncated = !showsAll && products.length > topProductCount
-  const showAllLabel = t('Show all {count}', { count: products.length })
-
-  return (
-    <Card
-      title={t('Top products')}
-      action={isTruncated && <Button variant="link" label={showAllLabel} onClick={() => setShowsAll(true)} />}
-    >
-      <ul class="items">
-        {products.slice(0, isTruncated ? topProductCount : undefined).map(({ name, title, units, amount }) => (
-          <li key={name} class="row">
-            <Thumbnail sku={name} />
-            <span class="grow">
-              {title}
-              <small>
-                {units < 0 ? t('{count} returned', { count: -units }) : t('{count} sold', { count: units })}
-              </small>
-            </span>
-            <span class="money">{formatCurrency(amount)}</span>
-          </li>
-        ))}
-      </ul>
-    </Card>
-  )
-}
 
 /** Shows how the items, adjustments and refunds add up to the net sales. */
 export function SalesSummary({ report }: { report: Sales }) {

@@ -1,25 +1,30 @@
 import type { Sales } from '@bazaar/client'
 import { isCharge } from '@bazaar/contract/api/order-status'
 import { exportPaymentsCsv, exportSalesCsv } from '@bazaar/products'
-import { useLayoutEffect, useRef, useState } from 'preact/hooks'
+import { useState } from 'preact/hooks'
 import { type ApiRequestError, catchApiError } from '../../shared/api.ts'
+import { printPage } from '../../shared/event-stream.ts'
 import { t } from '../../shared/i18n.ts'
 import { decimalSeparator, formatCurrency, formatInteger } from '../state/format.ts'
-import { buildHref, navigate, route } from '../state/router.ts'
-import { shopTimeZone, today } from '../state/time-zone.ts'
+import { route } from '../state/router.ts'
+import { storeInfo } from '../state/store-info.ts'
+import { shopTimeZone } from '../state/time-zone.ts'
 import { Button } from '../ui/button.tsx'
 import { downloadCsv } from '../ui/download.ts'
-import { Field } from '../ui/fields.tsx'
 import { EmptyState, type Figure, Figures, Notice, PageHeader } from '../ui/layout.tsx'
-import { formatPeriod, listPeriodIds, type Period, parsePeriod } from './period.ts'
-import { PaymentMethods, SalesSummary, TopProducts } from './sales-breakdown.tsx'
+import { describeRangeProblem, formatDateRange, type Period, parsePeriod } from './period.ts'
+import { PeriodPicker } from './period-picker.tsx'
+import { PaymentMethods, SalesSummary } from './sales-breakdown.tsx'
+import { SalesByProduct } from './sales-by-product.tsx'
 import { SalesChart } from './sales-chart.tsx'
 import { getNetSales, sumPayments } from './sales-report.ts'
 import { fetchSalesReport, fetchSalesWithoutPayments, useSalesReport } from './use-sales-report.ts'
 
 export function SalesView() {
   const period = parsePeriod(route.value.itemId)
-  const { report, error: loadError } = useSalesReport(period.range)
+  const rangeProblem = describeRangeProblem(period.range)
+  const isRangeValid = rangeProblem === null
+  const { report, error: loadError } = useSalesReport(isRangeValid ? period.range : null)
   const [exportError, setExportError] = useState<ApiRequestError | null>(null)
   const error = exportError ?? loadError
 
@@ -34,58 +39,31 @@ export function SalesView() {
   }
 
   return (
-    <div class="narrow">
+    <div class="narrow sales">
       <PageHeader title={t('Sales')}>
-        <Button label={t('Export')} onClick={async () => setExportError(await catchApiError(exportPayments))} />
+        <Button label={t('Print')} disabled={report === null} onClick={() => printPage()} />
+        <Button
+          label={t('Export')}
+          disabled={!isRangeValid}
+          onClick={async () => setExportError(await catchApiError(exportPayments))}
+        />
         <Button
           label={t('Export by product')}
+          disabled={!isRangeValid}
           onClick={async () => setExportError(await catchApiError(exportProducts))}
         />
       </PageHeader>
       <div class="stack">
         <PeriodPicker period={period} />
+        {rangeProblem && <Notice isAlert>{rangeProblem}</Notice>}
         {error && (
           <Notice isAlert title={t('Couldn’t load the sales.')}>
             {error.reason === 'INVALID' ? error.message : t('Check your connection and try again.')}
           </Notice>
         )}
-        {report === null ? !error && <EmptyState text={t('Loading…')} /> : <Report period={period} report={report} />}
+        {report === null && isRangeValid && !error && <EmptyState text={t('Loading…')} />}
+        {report !== null && <Report period={period} report={report} />}
       </div>
-    </div>
-  )
-}
-
-function PeriodPicker({ period }: { period: Period }) {
-  const ids = new Set([...listPeriodIds(), period.id])
-  const select = (id: string) => id !== '' && navigate(buildHref('sales', id))
-
-  // The value is set only when the period changes, so that a reloaded report doesn't erase a half-typed date.
-  const dateField = useRef<HTMLInputElement>(null)
-  useLayoutEffect(() => {
-    const date = period.unit === 'day' ? period.id : ''
-    if (dateField.current && dateField.current.value !== date) dateField.current.value = date
-  }, [period.id])
-
-  return (
-    <div class="row wrap">
-      <Field label={t('Period')}>
-        <select value={period.id} onChange={event => select(event.currentTarget.value)}>
-          {Array.from(ids, id => (
-            <option key={id} value={id}>
-              {formatPeriod(id)}
-            </option>
-          ))}
-        </select>
-      </Field>
-      <Field label={t('Single day')}>
-        <input
-          type="date"
-          ref={dateField}
-          max={today.value}
-          // While the year is being typed, the field reports dates such as 0020-12-21.
-          onChange={({ currentTarget: { value } }) => value >= '2000' && select(value)}
-        />
-      </Field>
     </div>
   )
 }
@@ -96,13 +74,17 @@ function Report({ period, report }: { period: Period; report: Sales }) {
 
   return (
     <>
+      <header class="print-only">
+        <h1>{storeInfo.value?.name || t('Sales')}</h1>
+        <p>{t('Sales report: {period}', { period: formatDateRange(period.range) })}</p>
+      </header>
       <Figures figures={listFigures(report)} />
       {isEmpty ? (
         <EmptyState title={t('No sales in this period')} text={t('Orders appear here once they’re paid.')} />
       ) : (
         <>
           <SalesChart period={period} payments={payments} />
-          <TopProducts report={report} />
+          <SalesByProduct report={report} />
           <SalesSummary report={report} />
           <PaymentMethods payments={payments} />
         </>

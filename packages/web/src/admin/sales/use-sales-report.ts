@@ -19,16 +19,17 @@ export const fetchSalesReport = ([from, to]: ReportDateRange): Promise<Sales> =>
 export const fetchSalesWithoutPayments = ([from, to]: ReportDateRange): Promise<Sales> =>
   requestWithRetry('GET', `/sales?from=${from}&to=${to}`, { timeoutMs: reportTimeoutMs })
 
-/** Keeps a report and its payments up to date. The report is null until it has loaded. */
-export function useSalesReport(range: ReportDateRange): { report: Sales | null; error: ApiRequestError | null } {
-  const key = range.join()
+/** Keeps a report and its payments up to date. The report is null until it has loaded, and without a range. */
+export function useSalesReport(range: ReportDateRange | null): { report: Sales | null; error: ApiRequestError | null } {
+  const key = range?.join() ?? ''
   const [loaded, setLoaded] = useState<{ key: string; report: Sales } | null>(null)
   const [error, setError] = useState<ApiRequestError | null>(null)
-  const load = useMemo(() => createReportLoader(range), [key])
+  const load = useMemo(() => range && createReportLoader(range), [key])
 
   useEffect(() => {
     let isCurrent = true
     setError(null)
+    if (load === null) return
 
     const stop = reloadOnChange(minReloadIntervalMs, async () => {
       const failure = await catchApiError(async () => {

@@ -1,0 +1,70 @@
+import type { Sales } from '@bazaar/client'
+import type { Listing } from '@bazaar/contract'
+import { sumAmounts } from '@bazaar/contract/api/money'
+import { sumOtherRefunds } from '@bazaar/products'
+
+/** What buyers kept of a SKU: returned items and canceled orders are subtracted. */
+export interface SkuTotal {
+  name: string
+  title: string
+  units: number
+  amount: number
+}
+
+/** For a product with variants, this is their subtotal, and `name` is the first one's. */
+export interface ProductTotal extends SkuTotal {
+  variants: SkuTotal[]
+}
+
+type ListingOutline = Pick<Listing, 'title' | 'variants'>
+
+/** Lists the products by amount, highest first. Their variants are in the store's order. */
+export function listProductTotals(
+  sales: Sales['data'],
+  listingsBySku: ReadonlyMap<string, ListingOutline>,
+): ProductTotal[] {
+  const skus = sales
+    .map(({ name, title = name, sold, returned, total, refund }) => {
+      return { name, title, units: sold - returned, amount: sumAmounts([total, -refund]) }
+    })
+    .filter(({ units, amount }) => units !== 0 || amount !== 0)
+
+  const products: ProductTotal[] = []
+  for (const [listing, group] of Map.groupBy(skus, ({ name }) => listingsBySku.get(name))) {
+    if (listing?.variants.some(({ values }) => values.length > 0)) products.push(sumVariants(listing, group))
+    else for (const sku of group) products.push({ ...sku, variants: [] })
+  }
+
+  return products.sort((a, b) => b.amount - a.amount)
+}
+
+function sumVariants(listing: ListingOutline, skus: readonly SkuTotal[]): ProductTotal {
+  const variants = listing.variants.flatMap(({ name, values }) => {
+    const sku = skus.find(sku => sku.name === name)
+    return sku === undefined ? [] : { ...sku, title: getVariantLabel(sku, listing.title, values) }
+  })
+
+  return {
+    name: variants[0]?.name ?? '',
+    title: listing.title,
+    units: variants.reduce((sum, { units }) => sum + units, 0),
+    amount: sumAmounts(variants.map(({ amount }) => amount)),
+    variants,
+  }
+}
+
+/** A variant keeps the title that it was sold under, because a seller may reuse its SKU for next season's date. */
+function getVariantLabel({ name, title }: SkuTotal, listingTitle: string, values: readonly string[]): string {
+  const prefix = `${listingTitle} - `
+  if (title.startsWith(prefix)) return title.slice(prefix.length)
+  return title === name ? values.join(' / ') : title
+}
+
+/** Splits the net payments into three amounts, as the export by product does. */
+export function splitNetPayments(report: Sales): { products: number; adjustments: number; difference: number } {
+  return {
+    products: sumAmounts([report.total, -report.refund]),
+    adjustments: sumAmounts([...report.extras.map(({ total }) => total), report.otherExtras]),
+    difference: sumAmounts([-sumOtherRefunds(report)]),
+  }
+}
