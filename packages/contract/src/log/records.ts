@@ -93,6 +93,8 @@ export const recordPaths = {
   lostPayments: 'store/lost-payments',
   /** Value: the orders whose refunds Stripe holds, because the balance is too low. */
   waitingRefunds: 'store/waiting-refunds',
+  /** Values: the further pages of that list, which older releases don't read. */
+  moreWaitingRefunds: 'store/more-waiting-refunds/',
   /** Value: whether test orders have to be voided. */
   testOrders: 'store/test-orders',
   /** Bodies: the queued, sent and failed emails of 100 orders each. Values: whether any are queued or have failed. */

@@ -1,22 +1,30 @@
 import { type Alert, recordPaths } from '@bazaar/contract'
 import { SharedValue } from '../storage/shared-value.ts'
+import type { StripeGateway } from '../stripe/gateway.ts'
 import type { Refund } from '../stripe/types.ts'
 import type { PaymentBasics } from './basics.ts'
 import { requireStripe } from './payment-account.ts'
 
-/** The most orders that are kept. The daily reconciliation adds the others once there is room. */
-const maxWaitingOrders = 200
+/** Each change writes a whole page to the order log, so the list is divided into short ones. */
+const ordersPerPage = 50
+
+/** This makes room for 20,000 orders. Any others are noted only if they're settled again once there is room. */
+const maxPages = 400
 
 /** The most order numbers in the alert. */
 const maxNamedOrders = 10
 
-/** How often the orders are read to see whether their refunds are still pending. It costs no Stripe reads. */
+/** How often the orders are read to see whether their refunds are still pending. */
 const checkIntervalMs = 60_000
 
 interface WaitingOrder {
   readonly order: number
   readonly since: number
+  /** The API key that last found the refund. Older releases don't set it. */
+  readonly keyId?: string | undefined
 }
+
+type Page = SharedValue<readonly WaitingOrder[]>
 
 type WaitingRefundsDeps = PaymentBasics<'account' | 'orders' | 'records' | 'wallClock'>
 
@@ -26,57 +34,84 @@ type WaitingRefundsDeps = PaymentBasics<'account' | 'orders' | 'records' | 'wall
  */
 export class WaitingRefunds {
   readonly #deps: WaitingRefundsDeps
-  readonly #waiting: SharedValue<readonly WaitingOrder[]>
+  readonly #pages: readonly Page[]
   #checkedAt = Number.NEGATIVE_INFINITY
 
   constructor(deps: WaitingRefundsDeps) {
     this.#deps = deps
-    this.#waiting = new SharedValue<readonly WaitingOrder[]>(deps.records, recordPaths.waitingRefunds, [])
+    this.#pages = Array.from({ length: maxPages }, (_, index): Page => {
+      const path = index === 0 ? recordPaths.waitingRefunds : `${recordPaths.moreWaitingRefunds}${index}`
+      return new SharedValue<readonly WaitingOrder[]>(deps.records, path, [])
+    })
   }
 
   /** One alert covers all orders, because adding funds once settles them all. */
   get alerts(): Alert[] {
-    const waiting = this.#waiting.get()
-    if (waiting[0] === undefined) return []
+    const waiting = this.#pages.flatMap(page => page.get())
+    if (waiting.length === 0) return []
 
-    const sorted = waiting.map(({ order }) => order).sort((a, b) => a - b)
+    // Two servers may have added the same order to different pages.
+    const sorted = [...new Set(waiting.map(({ order }) => order))].sort((a, b) => a - b)
     const numbers = sorted.slice(0, maxNamedOrders).map(order => `#${order}`)
-    const detail = [...numbers, ...(waiting.length > maxNamedOrders ? ['…'] : [])].join(', ')
+    const detail = [...numbers, ...(sorted.length > maxNamedOrders ? ['…'] : [])].join(', ')
     const problem = `Stripe is holding refunds, because your balance is too low (${detail}).`
     const fix = "Add funds in Stripe's Dashboard, or the refunds fail after 45 days."
 
-    const since = new Date(waiting[0].since).toISOString()
+    const since = new Date(Math.min(...waiting.map(entry => entry.since))).toISOString()
     return [{ kind: 'balance-low', since, detail, message: `${problem} ${fix}` }]
   }
 
   /** Call this with an order's refunds whenever they have been read from Stripe. */
-  record(order: number, refunds: readonly Refund[]): Promise<void> {
-    if (!refunds.some(({ isWaitingForFunds }) => isWaitingForFunds)) return this.#drop([order])
+  async record(order: number, refunds: readonly Refund[]): Promise<void> {
+    const isThisOrder = (entry: WaitingOrder): boolean => entry.order === order
+    const pagesWithOrder = this.#pages.filter(page => page.get().some(isThisOrder))
 
-    return this.#waiting.update(waiting => {
-      const isKnown = waiting.some(entry => entry.order === order)
-      return isKnown ? waiting : [...waiting, { order, since: this.#deps.wallClock() }].slice(0, maxWaitingOrders)
-    })
-  }
-
-  /** Drops the orders without a pending refund. `record` misses those that version 1.5 settled, and voided ones. */
-  async dropFinishedIfDue(): Promise<void> {
-    const { account, orders, wallClock } = this.#deps
-    const waiting = this.#waiting.get()
-    if (waiting.length === 0 || Math.abs(wallClock() - this.#checkedAt) < checkIntervalMs) return
-    this.#checkedAt = wallClock()
-
-    const { isTest } = requireStripe(account)
-    const finished: number[] = []
-    for (const { order } of waiting) {
-      const payment = (await orders.findWithPayment(order))?.payment
-      if (!payment?.pendingRefunds || payment.isVoid || payment.isTest !== isTest) finished.push(order)
+    if (!hasHeldRefund(refunds)) {
+      for (const page of pagesWithOrder) await page.update(waiting => waiting.filter(entry => !isThisOrder(entry)))
+    } else if (pagesWithOrder.length === 0) {
+      const added = { order, since: this.#deps.wallClock(), keyId: this.#deps.account.stripe?.keyId }
+      const pageWithRoom = this.#pages.find(page => page.get().length < ordersPerPage)
+      await pageWithRoom?.update(waiting => (waiting.some(isThisOrder) ? waiting : [...waiting, added]))
     }
-
-    await this.#drop(finished)
   }
 
-  #drop(orders: readonly number[]): Promise<void> {
-    return this.#waiting.update(waiting => waiting.filter(({ order }) => !orders.includes(order)))
+  /**
+   * Drops the orders that `record` misses: those that version 1.5 settled, voided ones, and those whose payment the API
+   * key can't find.
+   */
+  async dropFinishedIfDue(): Promise<void> {
+    const { account, wallClock } = this.#deps
+    if (Math.abs(wallClock() - this.#checkedAt) < checkIntervalMs) return
+
+    for (const page of this.#pages.filter(page => page.get().length > 0)) {
+      this.#checkedAt = wallClock()
+      await this.#dropFinished(page, requireStripe(account))
+    }
   }
+
+  async #dropFinished(page: Page, stripe: StripeGateway): Promise<void> {
+    const isHeldByOrder = new Map<number, boolean>()
+    for (const entry of page.get()) isHeldByOrder.set(entry.order, await this.#isStillHeld(entry, stripe))
+
+    await page.update(waiting =>
+      waiting
+        .filter(({ order }) => isHeldByOrder.get(order) !== false)
+        .map(entry => (isHeldByOrder.has(entry.order) ? { ...entry, keyId: stripe.keyId } : entry)),
+    )
+  }
+
+  /** Costs a Stripe read only once for each new API key. */
+  async #isStillHeld({ order, keyId }: WaitingOrder, stripe: StripeGateway): Promise<boolean> {
+    const payment = (await this.#deps.orders.findWithPayment(order))?.payment
+    if (!payment?.pendingRefunds || payment.isVoid || payment.isTest !== stripe.isTest) return false
+    if (keyId === stripe.keyId) return true
+
+    // A new key may be another account's. It would never see the refund finish, so the order would stay pending.
+    const snapshot = await stripe.readPayment(payment.sessionId, false)
+    return snapshot !== null && hasHeldRefund(snapshot.refunds)
+  }
+}
+
+function hasHeldRefund(refunds: readonly Refund[]): boolean {
+  return refunds.some(({ isWaitingForFunds }) => isWaitingForFunds)
 }

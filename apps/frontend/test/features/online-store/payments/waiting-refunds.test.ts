@@ -11,14 +11,16 @@ const succeeded = toRefund({ status: 'succeeded', amount: 100 } as never)
 function setUp() {
   const clock = { now: 0 }
   const payments = new Map<number, object>()
+  const records = new FakeRecords()
+  const account = { stripe: { isTest: false, keyId: 'first' } as object }
   const deps = {
-    records: new FakeRecords(),
-    account: { stripe: { isTest: false } },
+    records,
+    account,
     orders: { findWithPayment: async number => (payments.has(number) ? { payment: payments.get(number) } : null) },
     wallClock: () => clock.now,
   } as never
 
-  return { clock, payments, server: new WaitingRefunds(deps), otherServer: new WaitingRefunds(deps) }
+  return { clock, payments, records, account, server: new WaitingRefunds(deps), otherServer: new WaitingRefunds(deps) }
 }
 
 const listDetails = ({ alerts }: WaitingRefunds) => alerts.map(({ detail }) => detail)
@@ -81,3 +83,51 @@ t.test(
     t.strictSame(server.alerts, [])
   },
 )
+
+t.test('the alert lasts until the last of hundreds of refunds is paid', async t => {
+  const { clock, server, otherServer } = setUp()
+  for (let number = 1; number <= 203; number++) {
+    clock.now += 1000
+    await server.record(number, [held])
+  }
+
+  for (let number = 1; number <= 200; number++) await otherServer.record(number, [succeeded])
+  await server.record(202, [held])
+  await server.record(204, [held])
+  t.hasStrict(server.alerts, [{ detail: '#201, #202, #203, #204', since: '1970-01-01T00:03:21.000Z' }])
+
+  for (const number of [201, 202, 203, 204]) await otherServer.record(number, [succeeded])
+  t.strictSame(server.alerts, [])
+})
+
+t.test("the alert ends once a new API key can't find the payments, and each key asks only once", async t => {
+  const { clock, payments, records, account, server } = setUp()
+  const reads: string[] = []
+  const checkWithKey = (keyId: string, answer: () => object | null): Promise<void> => {
+    const readPayment = async (sessionId: string) => {
+      reads.push(`${keyId} ${sessionId}`)
+      return answer()
+    }
+    account.stripe = { isTest: false, keyId, readPayment }
+    clock.now += 60_000
+    return server.dropFinishedIfDue()
+  }
+
+  // An older release noted the first order.
+  await records.write([{ path: 'store/waiting-refunds', value: '[{"order":1,"since":0}]', ifVersion: 0 }])
+  await server.record(2, [held])
+  for (const number of [1, 2]) payments.set(number, { isTest: false, pendingRefunds: 1, sessionId: `cs_${number}` })
+
+  for (const keyId of ['first', 'rotated', 'rotated']) await checkWithKey(keyId, () => ({ refunds: [held] }))
+  t.strictSame(reads, ['first cs_1', 'rotated cs_1', 'rotated cs_2'])
+  t.strictSame(listDetails(server), ['#1, #2'], 'another key of the same account keeps the alert')
+
+  const failToRead = (): never => {
+    throw new Error('Stripe is down')
+  }
+  await t.rejects(checkWithKey('foreign', failToRead), { message: 'Stripe is down' })
+  t.strictSame(listDetails(server), ['#1, #2'], 'so does a failed read')
+
+  await checkWithKey('foreign', () => null)
+  t.strictSame(server.alerts, [])
+})
