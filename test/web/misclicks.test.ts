@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { startCluster } from '@bazaar/cluster'
-import type { OrderDetails } from '@bazaar/contract'
+import type { OrderDetails, Payment } from '@bazaar/contract'
 import type { BrowserContextOptions, Page } from 'playwright-core'
 import t, { type Test } from 'tap'
 import { browserErrors, launchBrowser, openPage } from '../support/browser.ts'
@@ -238,6 +238,13 @@ t.test('a phone order with a name and a note is reserved for days, and is ready 
   await getPanel(owner).getByText('7 days left').waitFor()
   await getPanel(owner).getByRole('button', { name: 'Mark as paid' }).click()
   await owner.getByRole('button', { name: 'Bank transfer or other' }).click()
+  await getPanel(owner).getByText('Payment: Bank transfer or other').waitFor()
+  const report = await fetch(`${cluster.url}/sales?from=2020-01-01&to=2099-12-31&payments=true`, {
+    headers: { authorization: `Bearer ${cluster.adminToken}` },
+  })
+  const { payments } = (await report.json()) as { payments: Payment[] }
+  t.hasStrict(payments.at(-1), { amount: 12, payment: 'other' })
+
   await openView(owner, /^Ship/)
   await owner.getByRole('listitem').filter({ hasText: 'Meier' }).getByText('Ring twice').waitFor()
   await waitFor('the order count in the title', async () => (await owner.title()) === '(1) Ship · Bazaar')

@@ -198,10 +198,10 @@ export const sales: Record<string, (setting: Setting) => Promise<Books>> = {
   async 'Pay later, and Mark as paid'(setting) {
     const { shop, random } = setting
     const cart = changePrices(setting)
-    const payment = random.pick(['cash', 'card', ''])
+    const payment = random.pick(['cash', 'card', 'other'])
     await createPayLaterOrder({ name: '', note: '', days: 7 })
     shop.passTime(dayMs)
-    await updateOrderIfUnchanged(await shop.readOrder(), { state: 'placed', ...(payment && { data: { payment } }) })
+    await updateOrderIfUnchanged(await shop.readOrder(), { state: 'placed', data: { payment } })
     return new Books({ ...atListPrices(cart, payment), isShipped: false }, shop.now)
   },
 

@@ -153,6 +153,7 @@ function AdditionalDetails({ order }: { order: OrderWithBuyer }) {
   const isOwnKey = isOnline || isRegisterOrder(order) || isLoadTestOrder(order)
 
   const describeField = ([name, text]: [string, string]): [string, string | undefined] => {
+    if (name === 'payment' && text === 'other') return [t('Payment'), t('Bank transfer or other')]
     if (name === 'payment') return [t('Payment'), paymentMethodLabels.get(text) ?? text]
     if (name === 'soldAt' && getSaleTime(order) !== undefined)
       return [t('Sold at'), `${formatLongDate(toShopDate(text))}, ${formatTimeOfDay(text)}`]

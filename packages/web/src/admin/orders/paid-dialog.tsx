@@ -9,15 +9,15 @@ import { updateOrderIfUnchanged } from './order-updates.ts'
 export function PaidDialog({ state }: { state: DialogState }) {
   const { order, isBusy, submit } = state
   const isDisabled = isBusy || !['held', 'expired'].includes(order.state)
-  const markAsPaid = (payment?: string) =>
-    submit(() => updateOrderIfUnchanged(order, { state: 'placed', ...(payment && { data: { payment } }) }))
+  const markAsPaid = (payment: string) =>
+    submit(() => updateOrderIfUnchanged(order, { state: 'placed', data: { payment } }))
 
   return (
     <OrderDialog state={state} title={t('How did the customer pay {total}?', { total: formatCurrency(order.total) })}>
       {Array.from(paymentMethodLabels, ([method, label]) => (
         <Button key={method} disabled={isDisabled} onClick={() => markAsPaid(method)} label={label} />
       ))}
-      <Button disabled={isDisabled} onClick={() => markAsPaid()} label={t('Bank transfer or other')} />
+      <Button disabled={isDisabled} onClick={() => markAsPaid('other')} label={t('Bank transfer or other')} />
     </OrderDialog>
   )
 }
