@@ -150,6 +150,21 @@ t.test('a refund that waits for the balance has an alert, and counts once it suc
   t.strictSame(await store.listAlertsExceptMissingBackup(), [])
 })
 
+t.test('a canceled order tells its customer of a pending refund, but not once that has failed', async t => {
+  const { page, number } = await buyOne()
+  stripe.refundStatus = 'pending'
+  await store.refund(number, { total: 34, cancel: true })
+  t.hasStrict(await getBuyerOrder(store, page), { state: 'refunded', refunded: 0, pendingRefunds: 34 })
+
+  stripe.failRefund(getLastRefundId())
+  await store.reconcile()
+  t.hasStrict(await getBuyerOrder(store, page), { state: 'refunded', refunded: 0, pendingRefunds: 0 })
+
+  stripe.refundStatus = 'succeeded'
+  await store.refund(number, { total: 34 })
+  t.hasStrict(await getBuyerOrder(store, page), { state: 'refunded', refunded: 34, pendingRefunds: 0 })
+})
+
 t.test('a refund that fails later no longer counts, and has an alert until it is replaced', async t => {
   const { page, number } = await buyOne()
   const before = await store.getSales()

@@ -13,3 +13,19 @@ t.test("a buyer isn't told to wait for money that staff have paid them", async t
   t.match(describe(29, 10), /^We paid \D*10\.00 back to you directly\. \D*19\.00 is on its way/)
   t.match(describe(29, 29), /^We paid \D*29\.00 back to you directly\.$/)
 })
+
+t.test("a canceled order's page promises only the money that is on its way", async t => {
+  const describe = (amounts: object): string[] =>
+    describeOrderStatus({ state: 'refunded', total: 29, refunded: 0, ...amounts } as never).map(text => text.trim())
+  const onItsWay = (amount: string): string =>
+    `${amount} is on its way back to you. It can take up to 10 business days.`
+
+  t.strictSame(describe({ pendingRefunds: 0 }), [
+    'Your order was canceled',
+    'No refund is on its way right now. If you expect one, please contact us.',
+  ])
+  t.strictSame(describe({ refunded: 10, pendingRefunds: 0 }), ['Your order was canceled', onItsWay('€10.00')])
+  t.strictSame(describe({ refunded: 10, pendingRefunds: 19 }), ['Your order was refunded', onItsWay('€29.00')])
+  t.strictSame(describe({ total: 0, pendingRefunds: 0 }), ['Your order was canceled', ''], 'a free order')
+  t.strictSame(describe({}), ['Your order was refunded', onItsWay('€29.00')], "an older server's answer")
+})

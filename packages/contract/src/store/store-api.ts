@@ -152,6 +152,10 @@ export const BuyerOrder = Type.Object(
     total: member(Type.Number(), 'The total of the lines and extras.'),
     refunded: member(Type.Number(), 'The amount refunded so far.'),
     refundedOutside: optional(Type.Number(), "The part of `refunded` that didn't go through Stripe, such as cash."),
+    pendingRefunds: optional(
+      Type.Number(),
+      "The amount that is being refunded, and isn't in `refunded` yet. Only if `state` is `refunded`, which a paid order also has if it was canceled without a refund, or its refund failed.",
+    ),
     lines: member(Type.Array(OrderLine), 'The ordered products.'),
     extras: member(Type.Array(Extra), 'Adjustments such as shipping, a discount, or added tax.'),
     withdrawnAt: member(nullable(Type.String()), 'When the customer first withdrew, in ISO 8601.'),

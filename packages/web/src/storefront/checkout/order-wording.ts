@@ -1,4 +1,5 @@
 import type { BuyerWithdrawal } from '@bazaar/contract'
+import { sumAmounts } from '@bazaar/contract/api/money'
 import { dateLocale, t } from '../../shared/i18n.ts'
 import { formatStorePrice } from '../state/store-info.ts'
 import { type CheckoutOrder, wasPaidTooLate } from './order-data.ts'
@@ -15,7 +16,8 @@ export function describeOrderStatus(order: CheckoutOrder): [heading: string, det
 
   if (state === 'refunded') {
     const lateNote = wasPaidTooLate.value ? t('Your payment arrived too late, and the items had already sold out.') : ''
-    return [t('Your order was refunded'), `${lateNote} ${describeRefunds(order)}`]
+    const [heading, detail] = describeRefunds(order)
+    return [heading, `${lateNote} ${detail}`]
   }
 
   if (state === 'unpaid' && !isSlow) return [t('Confirming your payment…')]
@@ -34,8 +36,18 @@ export function describeOrderStatus(order: CheckoutOrder): [heading: string, det
   return [t('Thank you! We got your order.'), isSlow ? debitNote : t('Keep this link to check on your order.')]
 }
 
-function describeRefunds({ total, refunded, refundedOutside = 0 }: CheckoutOrder): string {
-  const throughStripe = (refunded || total) - refundedOutside
+/** A canceled order has the state `refunded` even if its refund has failed, or nobody has sent one. */
+function describeRefunds(order: CheckoutOrder): [heading: string, detail: string] {
+  // During an upgrade, an older server may answer without `pendingRefunds`.
+  const { total, refunded, refundedOutside = 0, pendingRefunds = refunded > 0 ? 0 : total } = order
+  const issued = sumAmounts([refunded, pendingRefunds])
+  if (issued === 0) {
+    const detail = total > 0 ? t('No refund is on its way right now. If you expect one, please contact us.') : ''
+    return [t('Your order was canceled'), detail]
+  }
+
+  const heading = issued < total ? t('Your order was canceled') : t('Your order was refunded')
+  const throughStripe = sumAmounts([issued, -refundedOutside])
   const sentences = [
     refundedOutside > 0 && t('We paid {amount} back to you directly.', { amount: formatStorePrice(refundedOutside) }),
     throughStripe > 0 &&
@@ -43,7 +55,7 @@ function describeRefunds({ total, refunded, refundedOutside = 0 }: CheckoutOrder
         amount: formatStorePrice(throughStripe),
       }),
   ]
-  return sentences.filter(Boolean).join(' ')
+  return [heading, sentences.filter(Boolean).join(' ')]
 }
 
 /** The law wants a receipt to have the statement, and the date and time (Directive 2011/83/EU, Article 11a). */

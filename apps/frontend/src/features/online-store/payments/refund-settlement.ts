@@ -16,6 +16,18 @@ export function isRefundAttemptStale({ refundAttempt }: OrderPayment, now: numbe
   return refundAttempt !== undefined && Math.abs(now - refundAttempt.since) > refundRetryWindowMs
 }
 
+/** The refunds that are pending at Stripe, or that the shop is about to send there. */
+export function sumUnfinishedRefunds(order: StoreOrder, now: number): number {
+  const { refunded = 0, payment } = order
+  const issued = sumIssuedRefunds(order)
+  const attempted = payment.refundAttempt?.amount ?? 0
+  const requested = sumAmounts([payment.refundRequest?.total ?? 0, -issued])
+
+  // A stale attempt holds up any request as well, until the seller has decided.
+  const unsent = isRefundAttemptStale(payment, now) ? 0 : Math.max(attempted, requested)
+  return sumAmounts([issued, -refunded, Math.min(unsent, calculateRefundBalance(order).refundable)])
+}
+
 /** Copies Stripe's refunds and disputes into a paid order. The update may turn out to change nothing. */
 export function syncRefunds(
   order: StoreOrder,

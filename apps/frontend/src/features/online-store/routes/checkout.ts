@@ -31,6 +31,7 @@ import type { FeatureContext } from '../../../wiring/feature-context.ts'
 import { findCartItems } from '../checkout/cart-items.ts'
 import { getOrderTerms } from '../checkout/order-terms.ts'
 import { describeWithdrawals } from '../checkout/withdrawals.ts'
+import { sumUnfinishedRefunds } from '../payments/refund-settlement.ts'
 import type { StoreOrder } from '../payments/settlement-types.ts'
 import type { StoreSettings } from '../storage/stored-settings.ts'
 import type { StoreServices } from './deps.ts'
@@ -195,17 +196,19 @@ function toBuyerOrder(order: StoreOrder, record: BuyerRecord | null, settings: S
   const buyer = record?.buyer
   const { number, lines, extras = [], refunded = 0, created, payment } = order
   const address = isPickup(order) ? null : (buyer?.address ?? null)
+  const state = getBuyerState(order)
 
   return {
     number,
     originalNumber: getOriginalNumber(order),
-    state: getBuyerState(order),
+    state,
     isSlow: payment.status === 'processing',
     lines: [...lines],
     extras: [...extras],
     total: calculateOrderTotal(order),
     refunded,
     refundedOutside: Math.max(0, sumAmounts([refunded, -sumStripeRefunds(order)])) || undefined,
+    ...(state === 'refunded' && { pendingRefunds: sumUnfinishedRefunds(order, Date.now()) }),
     withdrawnAt: payment.withdrawnAt ?? null,
     withdrawals: describeWithdrawals(payment, record?.withdrawnItems),
     tax: payment.tax ?? 0,
