@@ -373,9 +373,11 @@ t.test("a command that can't build beside a running shop offers each way that wo
   t.strictSame(await runBazaar('install'), { status: 1, stdout: '', stderr })
 
   writeProjectFile('pnpm-lock.yaml', 'lockfile: edited')
-  for (const command of ['install', 'dev', 'test']) {
+  for (const command of ['install', 'dev', 'test', 'bench', 'chaos']) {
     t.strictSame(await runBazaar(command), { status: 1, stdout: '', stderr: `${refusal}\n` }, command)
   }
+  const benchHelp = readFileSync(projectPath('bin/help/bench.txt'), 'utf8')
+  t.strictSame(await runBazaar('help', 'bench'), { status: 0, stdout: benchHelp, stderr: '' })
   t.strictSame(await runBazaar('down'), { status: 0, stdout: 'ran down\n', stderr: `bazaar: ${hint}\n` })
   t.strictSame(takeCalls(), [])
 
