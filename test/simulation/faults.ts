@@ -8,9 +8,9 @@ import type { Throttle } from './throttled-cpu.ts'
  * nth of the other replicas), or `all orders` (every replica). A process that exits is restarted after `downMs`.
  *
  * For a new fault test, use the first of these that can reproduce the fault: a step in
- * `apps/order/test/fixtures/log-file-model.ts` for disk faults, `SyncTracker` from `test/support/sync-tracker.ts` for a missing
- * sync, a scenario in `packages/raft/test/scenarios/` for lost or delayed messages, a fault here for the whole system,
- * or a test that kills a real process. The injected bugs in `bug-catalog.ts` test the simulator itself.
+ * `apps/order/test/fixtures/log-file-model.ts` for disk faults, `SyncTracker` from `test/support/sync-tracker.ts` for a
+ * missing sync, a scenario in `packages/raft/test/scenarios/` for lost or delayed messages, a fault here for the whole
+ * system, or a test that kills a real process. The injected bugs in `bug-catalog.ts` test the simulator itself.
  */
 export type Fault =
   | { type: 'kill'; target: string; downMs: number }

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { CommandLineError } from './command.ts'
 
-/** This source file is as deep in the project as the bundles that include it, in `packages/cli/bundle/`. */
+/** This file and the bundles that include it, such as `packages/cli/bundle/main.js`, are three folders below the root. */
 const pathToRoot = '../../..'
 
 /** The root of the checkout or installed package. */

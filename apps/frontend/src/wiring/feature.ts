@@ -33,7 +33,7 @@ export type FeatureFactory = (core: FeatureContext) => Feature
  * `features/index.ts`. `features/backups/index.ts` is a short example.
  */
 export interface Feature {
-  /** Registers the plugins with the feature's API routes. */
+  /** Registers the feature's API routes. Each also needs a line in `packages/contract/src/routes/route-map.ts`. */
   addRoutes?(app: PublicApp): void
   /**
    * Adds `/` and the pages that go with it. Of several features, the last one gets `/`; without any, it's the admin.

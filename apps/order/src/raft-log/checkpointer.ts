@@ -31,7 +31,7 @@ export class Checkpointer {
     this.#deps = deps
   }
 
-  /** The log's last block may still have had room, although the disk is too full to save a vote. */
+  /** Whether the last checkpoint failed on a full disk. Appends may still succeed then, but saving a vote wouldn't. */
   get hasFailed(): boolean {
     return this.#hasFailed
   }

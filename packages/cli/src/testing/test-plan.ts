@@ -24,7 +24,7 @@ export interface TestPlan {
   serial: string[]
 }
 
-/** A package's `test/` has its unit tests, at any depth. Others are in an `integration/`, or in the top-level `test/`. */
+/** Unit tests are anywhere in a package's `test/`, except in an `integration/` folder. */
 const unitTestPattern = /^(apps|packages)\/[^/]+\/test\/(?!(.+\/)?integration\/)/
 
 /** The tests that the quick tier has besides the unit tests. None of them may need another program, or skip a test. */

@@ -48,8 +48,8 @@ export const PerCustomer = nullable(Quantity)
  * Finally, run `npm run update-routes`.
  *
  * To show it elsewhere, start in `packages/web/src/admin/products/editor/product-form.ts` for the editor, in
- * `packages/products/src/model/types.ts` for product files, and in `apps/frontend/src/features/online-store/listings/catalog-mirror.ts`
- * for the storefront.
+ * `packages/products/src/model/types.ts` for product files, and in
+ * `apps/frontend/src/features/online-store/listings/catalog-mirror.ts` for the storefront.
  */
 const productUpdateFields = {
   price: optional(Price, 'The unit price. A new product needs one.'),

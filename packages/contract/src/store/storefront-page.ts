@@ -95,8 +95,9 @@ export type CheckoutPageKind = 'cart' | 'order' | 'withdraw'
 
 /**
  * A new page needs its data here and in `apps/frontend/src/features/online-store/storefront/page-data.ts`, its URL in
- * `apps/frontend/src/features/online-store/routes/storefront.ts`, and its component in `packages/web/src/storefront/storefront.tsx`.
- * Components also run on the server, so use the browser's globals only in effects and event handlers.
+ * `apps/frontend/src/features/online-store/routes/storefront.ts`, and its component in
+ * `packages/web/src/storefront/storefront.tsx`. Components also run on the server, so use the browser's globals only in
+ * effects and event handlers.
  */
 export type StorefrontContent =
   | BrowseContent

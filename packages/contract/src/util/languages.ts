@@ -2,10 +2,10 @@
  * The languages of the storefront and the customers' emails, with what the pages and the emails share.
  *
  * After you add one, follow the type errors. For the customers' emails, copy
- * `apps/frontend/src/features/online-store/email/templates/languages/de.ts`; emails to the seller are in English. For the pages, copy
- * `packages/web/src/languages/fr/`, which covers only the storefront, or `de/`, which includes the admin, and translate
- * the values. Each file covers one area of the source, such as `admin-orders.json` for `admin/orders/`. A plural is an
- * object with the language's CLDR plural forms, as in `en/`.
+ * `apps/frontend/src/features/online-store/email/templates/languages/de.ts`; emails to the seller are in English. For
+ * the pages, copy `packages/web/src/languages/fr/`, which covers only the storefront, or `de/`, which includes the
+ * admin, and translate the values. Each file covers one area of the source, such as `admin-orders.json` for
+ * `admin/orders/`. A plural is an object with the language's CLDR plural forms, as in `en/`.
  */
 export const languages = {
   en: {
