@@ -42,16 +42,22 @@ t.test("the README's latency table matches the evaluation", async t => {
   checkTable(t, 'p', ['0', '0.2', '0.4', '0.6', '0.8'])
 })
 
-t.test("the README's throughput table matches the evaluation, and so does what it concludes", async t => {
-  const workloads = ['64 connections', '5 connections', '1 connection'].map(label => `${label}, 12 products`)
-  checkTable(t, 'Workload', workloads)
+t.test("the README's comparison with PostgreSQL matches the evaluation", async t => {
+  const headings = findRow(evaluationRows, 'Workload')
+  const getThroughput = (connections: string, server: string): number =>
+    parseNumber(findRow(evaluationRows, `${connections}, 12 products`)[headings.indexOf(server)])
+  const getSpeedup = (connections: string, server: string): number =>
+    getThroughput(connections, 'Bazaar') / getThroughput(connections, server)
 
-  const isBazaarFaster = workloads.map(label => {
-    const [, bazaar, postgres] = findRow(readmeRows, label)
-    return parseNumber(bazaar) > parseNumber(postgres)
-  })
-  t.ok(isBazaarFaster.at(0), 'Bazaar is faster under load')
-  t.notOk(isBazaarFaster.at(-1), 'with one connection, PostgreSQL alone is faster')
+  const sentence = /with 64 connections it takes ([\d,]+) orders per second, .* takes ([\d,]+)\./
+  const [, bazaar, postgres] = sentence.exec(readRepoFile('README.md')) ?? []
+  t.equal(parseNumber(bazaar), getThroughput('64 connections', 'Bazaar'))
+  t.equal(parseNumber(postgres), getThroughput('64 connections', 'PostgreSQL'))
+
+  t.ok(getSpeedup('64 connections', 'PostgreSQL') > 1, 'Bazaar is faster under load')
+  t.ok(Math.abs(getSpeedup('5 connections', 'PostgreSQL') - 1) < 0.2, 'with five connections, both are about as fast')
+  t.ok(getSpeedup('1 connection', 'PostgreSQL') < 1, 'with one connection, PostgreSQL alone is faster')
+  t.ok(getSpeedup('1 connection', 'PostgreSQL with a standby') > 1, 'with a standby, it is slower')
 })
 
 t.test("the README's failover figures match the evaluation", async t => {
