@@ -30,7 +30,21 @@ const forwardedHelp = Object.fromEntries(
   Object.entries(forwardedSettings).map(([key, { help }]) => [key, help]),
 ) as Record<keyof typeof forwardedSettings, string>
 
-/** A deployment's settings and their help texts. Each is an option of `bazaar deploy` and a CDK context key. */
+/**
+ * A deployment's settings and their help texts. Each is an option of `bazaar deploy` and a CDK context key.
+ *
+ * To add a stack option:
+ * 1. Describe it here, and list it in `optionGroups` below if its help belongs under a heading.
+ * 2. Read and validate it in `parseStackSettings` in `infra/lib/settings.ts`.
+ * 3. Use it in `infra/lib/shop-instance.ts` or `infra/lib/bazaar-stack.ts`. If the instance's scripts need it, pass it
+ *    in `formatSettings` in `infra/lib/user-data.ts`.
+ * 4. Read it back from the template in `readChoices` in `infra/lib/deploy/deployed-choices.ts`. Otherwise, a later
+ *    deployment that omits the option resets it to its default.
+ * 5. Give it a value other than its default in `everyChoice` in `infra/test/choices.ts`, which tests step 4.
+ * 6. Run `npm run update-help`.
+ *
+ * To pass on a setting that `bazaar up` already has, add it to `envSettings` above instead of steps 1 to 4.
+ */
 export const contextKeyDescriptions = {
   stack: 'CloudFormation stack name (default: Bazaar)',
   region: 'AWS region (default: from your AWS configuration)',
