@@ -312,6 +312,24 @@ t.test('a selected order that went on hold does not keep the others from being p
   t.notMatch(slips.join(), 'Buyer Twelve')
 })
 
+t.test('slips whose only order went on hold do not grow to all orders on the way back', async t => {
+  const held = await buyAs('Buyer Withdrawing')
+  await goTo('ship')
+  await page.getByLabel(`Select order #${held.number}`).check()
+  await clickLink('Packing slips')
+  await page.getByRole('heading', { name: '1 packing slip' }).waitFor()
+  await withdrawFrom(held)
+  await page.getByRole('heading', { name: '0 packing slips' }).waitFor()
+
+  await page.getByRole('navigation').getByRole('link', { name: 'Orders' }).click()
+  await page.getByRole('link', { name: 'Buyers of a product' }).waitFor()
+  await page.goBack()
+  t.equal(await page.getByRole('heading', { name: /packing slip/ }).textContent(), '0 packing slips')
+
+  await page.getByRole('link', { name: '‹ Back' }).click()
+  await page.getByLabel('Select all').waitFor()
+})
+
 t.test("each slip of one print job is in its buyer's language, and so is Stripe's page", async t => {
   const buyIn = (language: string, delivery: string) =>
     buy(store, stripe, { lines, delivery, language }, { name: `Buyer ${language}`, address })
