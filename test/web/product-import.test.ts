@@ -32,6 +32,24 @@ t.test('the review warns of an unused column that may hide products', async t =>
   t.match(await page.locator('.alert').first().textContent(), /^Check which products go on sale.*"Widoczny"/)
 })
 
+t.test('an option that was turned off stays off on the way back, until a file is chosen', async t => {
+  const readOptions = async () => {
+    await waitForHeading('Review import')
+    return Promise.all([/^Download/, /sample products/].map(name => page.getByRole('switch', { name }).isChecked()))
+  }
+
+  await chooseFile(shopify.csv)
+  await page.getByRole('switch', { name: /^Download/ }).uncheck()
+  await page.getByRole('switch', { name: /sample products/ }).uncheck()
+  await page.getByRole('link', { name: 'Change file' }).click()
+  await page.getByLabel('Choose a file').waitFor({ state: 'attached' })
+  await page.goBack()
+  t.strictSame(await readOptions(), [false, false])
+
+  await chooseFile(shopify.csv)
+  t.strictSame(await readOptions(), [true, true])
+})
+
 t.test('the review shows options and images, and the server never downloads from a private address', async t => {
   await chooseFile(shopify.csv)
   await waitForHeading('Review import')

@@ -23,7 +23,7 @@ import { buildPreviewRows, type PreviewRow } from './preview-rows.ts'
 import { PreviewTable } from './preview-table.tsx'
 import { runImport } from './run-import.ts'
 import { parseStartingQuantity, StartingQuantity } from './starting-quantity.tsx'
-import { parseUpload, rememberColumnRoles, type Upload } from './upload.ts'
+import { keptOptions, parseUpload, rememberColumnRoles, type Upload } from './upload.ts'
 
 interface Choices {
   shouldDownloadImages: boolean
@@ -72,11 +72,17 @@ function Review({ upload, loaded, reload }: { upload: Upload; loaded: LoadedCata
   const { catalog } = loaded
   const { run, isBusy, error } = useAction()
   const [choices, setChoices] = useState<Choices>({
-    shouldDownloadImages: true,
+    shouldDownloadImages: keptOptions.peek().shouldDownloadImages,
     shouldReplaceImages: false,
     shouldImportStock: false,
-    shouldRemoveSamples: hasOnlySampleProducts.peek(),
+    shouldRemoveSamples: keptOptions.peek().shouldRemoveSamples && hasOnlySampleProducts.peek(),
   })
+
+  const choose = (chosen: Choices) => {
+    const { shouldDownloadImages, shouldRemoveSamples } = chosen
+    keptOptions.value = { shouldDownloadImages, shouldRemoveSamples }
+    setChoices(chosen)
+  }
 
   const file = useMemo(() => readUpload(upload, catalog), [upload, catalog])
   const [quantityText, setQuantityText] = useState('')
@@ -149,7 +155,7 @@ function Review({ upload, loaded, reload }: { upload: Upload; loaded: LoadedCata
           />
         )}
         {rows.length > 0 && <PlanFigures plan={plan} rows={rows} />}
-        <ImportChoices file={file} plan={plan} catalog={catalog} choices={choices} onChange={setChoices} />
+        <ImportChoices file={file} plan={plan} catalog={catalog} choices={choices} onChange={choose} />
         {file.columns.length > 0 && (
           <ColumnMapping
             columns={file.columns}
