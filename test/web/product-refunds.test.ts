@@ -4,7 +4,7 @@ import t, { type Test } from 'tap'
 import { browserErrors, findAccessibilityViolations, launchBrowser, openPage } from '../support/browser.ts'
 import { startMockSmtpServer } from '../support/mocks/smtp-server.ts'
 import { refusal } from '../support/mocks/stripe-api/errors.ts'
-import { buy, checkOut, getBuyerOrder } from '../support/store/buyer.ts'
+import { buy, checkOut, getBuyerOrder, withdraw } from '../support/store/buyer.ts'
 import { openStore, startStripe, storeOptions } from '../support/store/store-setup.ts'
 import { TestShop } from '../support/test-shop.ts'
 import { waitFor } from '../support/wait.ts'
@@ -248,6 +248,79 @@ t.test('the screen lists the buyers by name, and prints a guest list for the cho
     `Walk-in customer · Unpaid #${reserved.number} 1 × Standing`,
   ])
   t.strictSame(await findAccessibilityViolations(page), [])
+})
+
+t.test('what the seller unchecked survives another order and a reload, and stays out of the result', async t => {
+  const [standing, seated] = await addConcert('Recital')
+  const kim = await order({ [standing]: 1 }, 'Door', { name: 'Kim' })
+  const moved = await order({ [standing]: 1 }, 'Door', { name: 'Lou' })
+  const otherVariant = await order({ [seated]: 1 })
+  const exchanged = await order({ [standing]: 1, LP: 1 }, 'Post')
+  await store.requestOrThrow('PATCH', `/orders/${exchanged.number}`, { lines: [{ name: standing, returned: 1 }] })
+  await store.requestOrThrow('PATCH', `/orders/${exchanged.number}`, { waived: 30 })
+  await store.requestOrThrow('PUT', `/orders/${kim.number}/note`, { text: 'Wheelchair' })
+
+  const page = await openBuyers(t, standing)
+  await page.getByLabel('Seated').uncheck()
+  await page.getByLabel(`Select order #${moved.number}`).uncheck()
+  await click(page, 'Refund')
+  await page.getByLabel('Archive Standing first').uncheck()
+  await page
+    .getByRole('dialog')
+    .getByRole('link', { name: `#${kim.number}` })
+    .click()
+  await page.getByLabel('Staff note').waitFor()
+  await page.goBack()
+  await page.getByText('2 orders · 2 units').waitFor()
+  await page.reload()
+
+  await page.getByLabel('Search by name').fill('lou')
+  await page.getByText('The search hides 1 checked order.').waitFor()
+  t.strictSame(await page.locator('.buyer-orders bdi').allInnerTexts(), ['Lou'])
+
+  const readSummary = () => page.locator('.selection-summary > *').allInnerTexts()
+  const summary = ['Variants: Standing', '1 order that you unchecked is left out.']
+  await click(page, 'Email')
+  await page.getByRole('button', { name: 'Send 1 email' }).waitFor()
+  t.strictSame(await readSummary(), summary)
+  await click(page, 'Cancel')
+
+  await click(page, 'Refund')
+  await page.getByLabel('Message to the buyers').fill(news)
+  t.strictSame(await readSummary(), summary)
+  t.strictSame(await readRows(page, 'Will be refunded'), [`#${kim.number} Kim Note: Wheelchair €30.00`])
+
+  const late = await order({ [standing]: 1 }, 'Door', { name: 'Max' })
+  await click(page, 'Refund €30.00')
+  t.equal(await readResult(page), 'Refunded €30.00 in 1 order.')
+  t.strictSame(await readRows(page, 'Not refunded yet'), [`#${late.number} Max €30.00`])
+  t.strictSame(await readRows(page, 'Needs a look'), [])
+
+  const orders = [kim, moved, otherVariant, exchanged]
+  t.strictSame(orders.map(listRefunds), [[3000], [], [], []])
+  t.strictSame(await countNews(orders), [1, 0, 0, 0])
+  t.strictSame(await readArchivedStocks(standing, seated), [])
+})
+
+t.test('the guest list shows notes, withdrawals and open disputes, whatever the search', async t => {
+  const [sku] = await addConcert('Premiere')
+  const ada = await order({ [sku]: 1 }, 'Door', { name: 'Ada' })
+  const bo = await order({ [sku]: 1 }, 'Door', { name: 'Bo' })
+  const cy = await order({ [sku]: 1 }, 'Door', { name: 'Cy' })
+  await store.requestOrThrow('PUT', `/orders/${ada.number}/note`, { text: 'Wheelchair' })
+  await withdraw(store, { page: bo.page })
+  stripe.openDispute(cy.page)
+  await store.reconcile()
+
+  const page = await openBuyers(t, sku)
+  await page.getByLabel('Search by name').fill('Ada')
+  await click(page, 'Print')
+  await page.getByText('Total: 3 orders').waitFor()
+  t.strictSame(await page.locator('.guest-list tbody td:nth-child(2)').allInnerTexts(), [
+    'Ada\nNote: Wheelchair',
+    'Bo · Withdrawn',
+    'Cy · Disputed',
+  ])
 })
 
 t.test('a run whose tab closes after any step pays, cancels and emails once when it is repeated', async t => {

@@ -1,6 +1,7 @@
 import './fixtures/browser-globals.ts'
 import t from 'tap'
-import { countUnits, groupBuyers } from '../src/admin/buyers/guests.ts'
+import { countUnits, createBuyerMatcher, groupBuyers, listGuestWarnings } from '../src/admin/buyers/guests.ts'
+import { putNotesFirst } from '../src/admin/buyers/product-orders.ts'
 
 const variants = [
   { name: 'FRI', label: 'Friday' },
@@ -45,4 +46,38 @@ t.test('carts in checkout and orders with nothing left are no guests, but unpaid
   )
 
   t.strictSame([guests, inCheckout, former].map(listNumbers), [[1, 2], [3], [4, 5, 6]])
+})
+
+t.test('a guest is marked for a withdrawal or a dispute until it is resolved', async t => {
+  const withdrawnAt = '2026-12-02T00:00:00Z'
+  const warn = (payment: object, overrides: object = {}) => {
+    const order = { state: 'placed', total: 10, lines: [line('FRI')], payment: { ...paid, ...payment }, ...overrides }
+    return listGuestWarnings({ order, plan: { status: 'review' } } as never)
+  }
+
+  t.strictSame(warn({}), [])
+  t.strictSame(warn({ withdrawnAt }), ['Withdrawn'])
+  t.strictSame(warn({ withdrawnAt }, { packed: true }), ['Withdrawn'])
+  t.strictSame(warn({ withdrawnAt, withdrawals: [{ at: withdrawnAt, isPartial: true }] }), ['Partly withdrawn'])
+  t.strictSame(warn({ withdrawnAt, withdrawalResolvedAt: '2026-12-03T00:00:00Z' }), [])
+  t.strictSame(warn({ dispute: {} }), ['Disputed'])
+  t.strictSame(warn({ withdrawnAt, dispute: {} }), ['Withdrawn', 'Disputed'])
+  t.strictSame(warn({ chargedBack: 10 }), ['Lost dispute'])
+})
+
+t.test('the search finds any part of a name, whatever its case and accents, and an order number', async t => {
+  const { guests } = group(...['Émile Zola', 'Jana Müller', 'Zoe Miller'].map(name => ({ buyer: { name } })), {})
+  const search = (query: string) => listNumbers(guests.filter(createBuyerMatcher(query)))
+
+  t.strictSame(search(''), [1, 2, 3, 4])
+  t.strictSame(search('zo'), [1, 3])
+  t.strictSame(search('zola emile'), [1])
+  t.strictSame(search('mueller'), [2])
+  t.strictSame(search('#4'), [4])
+  t.strictSame(search('Kim'), [])
+})
+
+t.test('a refund lists the orders with a note first, and otherwise keeps their order', async t => {
+  const { guests } = group({}, { note: 'Moved to Sunday' }, { note: '' }, { data: { note: 'Wheelchair' } })
+  t.strictSame(listNumbers(putNotesFirst(guests)), [2, 4, 1, 3])
 })

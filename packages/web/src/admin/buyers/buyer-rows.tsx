@@ -6,7 +6,7 @@ import { type BuyerRow, countUnits, type VariantUnits } from './guests.ts'
 import { OrderRow, OrderSection } from './order-rows.tsx'
 
 export const describeItems = (items: readonly VariantUnits[]): string =>
-  items.map(({ label, units }) => `${formatInteger(units)} × ${label}`).join(' · ')
+  items.map(({ label, units }) => `${formatInteger(units)}\u00a0×\u00a0${label}`).join(' · ')
 
 export const describeTotal = (rows: readonly BuyerRow[]): string =>
   `${t('{count} orders', { count: rows.length })} · ${t('{count} units', { count: countUnits(rows) })}`

@@ -4,7 +4,8 @@ import { getCustomerName } from '../orders/order-helpers.ts'
 import { describeUnknownCustomer } from '../orders/order-labels.tsx'
 import { PrintPage } from '../shipping/print-page.tsx'
 import { describeItems, describeTotal } from './buyer-rows.tsx'
-import { type BuyerRow, countUnits, groupBuyers, type Variant } from './guests.ts'
+import { type BuyerRow, countUnits, groupBuyers, listGuestWarnings, type Variant } from './guests.ts'
+import { OrderNotes } from './order-rows.tsx'
 import { fetchProductOrders } from './product-orders.ts'
 
 interface GuestListProps {
@@ -58,9 +59,10 @@ const GuestRow = ({ order, plan, items }: BuyerRow) => (
     </td>
     <td>
       <bdi>{getCustomerName(order) ?? describeUnknownCustomer(order)}</bdi>
-      {plan.status === 'unpaid' && <b> · {t('Unpaid')}</b>}
-      {Boolean(order.payment?.chargedBack) && <b> · {t('Lost dispute')}</b>}
-      {order.payment?.isTest && <b> · {t('Test')}</b>}
+      {listGuestWarnings({ order, plan }).map(warning => (
+        <b key={warning}> · {warning}</b>
+      ))}
+      <OrderNotes order={order} />
     </td>
     <td>#{order.number}</td>
     <td>

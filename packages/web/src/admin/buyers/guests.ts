@@ -1,9 +1,10 @@
 /** Works out who still has a product, and how much of it. */
 import type { OrderDetails } from '@bazaar/contract'
-import { isAbandonedCart } from '@bazaar/contract/api/order-status'
-import { language } from '../../shared/i18n.ts'
+import { getHoldReason, hasOpenWithdrawal, isAbandonedCart, isPartlyWithdrawn } from '@bazaar/contract/api/order-status'
+import { language, t } from '../../shared/i18n.ts'
 import { getCustomerName, getUnreturnedLines, isRefundedWithoutReturn } from '../orders/order-helpers.ts'
 import type { ProductGroup } from '../products/store-order.ts'
+import { createSearchMatcher } from '../ui/search-matcher.ts'
 import type { ProductOrder } from './product-orders.ts'
 
 export interface Variant {
@@ -49,6 +50,25 @@ export function groupBuyers(orders: readonly ProductOrder[], variants: readonly 
 export function countUnits(rows: readonly BuyerRow[], sku?: string): number {
   const items = rows.flatMap(row => row.items).filter(({ name }) => sku === undefined || name === sku)
   return items.reduce((sum, { units }) => sum + units, 0)
+}
+
+export function createBuyerMatcher(query: string): (row: ProductOrder) => boolean {
+  const matches = createSearchMatcher(query)
+  return ({ order }) => matches(`${getCustomerName(order) ?? ''} ${order.number}`)
+}
+
+/** What staff at the door should know before they let a guest in. */
+export function listGuestWarnings({ order, plan }: ProductOrder): string[] {
+  const { payment } = order
+  const isWithdrawn = hasOpenWithdrawal(order) || getHoldReason(order) === 'withdrawn'
+
+  return [
+    plan.status === 'unpaid' && t('Unpaid'),
+    isWithdrawn && (isPartlyWithdrawn(payment) ? t('Partly withdrawn') : t('Withdrawn')),
+    payment?.dispute !== undefined && t('Disputed'),
+    Boolean(payment?.chargedBack) && t('Lost dispute'),
+    payment?.isTest === true && t('Test'),
+  ].filter(warning => warning !== false)
 }
 
 function listKeptItems(order: OrderDetails, variants: readonly Variant[]): VariantUnits[] {

@@ -1,8 +1,10 @@
 /** The layout that the list of buyers and the refund dialog share. */
 import type { OrderWithBuyer } from '@bazaar/contract'
+import { t } from '../../shared/i18n.ts'
 import type { Slots } from '../../shared/ui/components.tsx'
 import { getCustomerName } from '../orders/order-helpers.ts'
 import { describeUnknownCustomer } from '../orders/order-labels.tsx'
+import { getNotes } from '../shipping/ship-orders.ts'
 import { buildHref } from '../state/router.ts'
 
 type OrderSectionProps = Slots<'checkbox' | 'children'> & { title: string; count: number }
@@ -32,7 +34,18 @@ export const OrderRow = ({ order, checkbox, detail, children }: OrderRowProps) =
     <span class="grow">
       <bdi>{getCustomerName(order) ?? describeUnknownCustomer(order)}</bdi>
       <small>{detail}</small>
+      <OrderNotes order={order} />
     </span>
     {children}
   </li>
+)
+
+export const OrderNotes = ({ order }: { order: OrderWithBuyer }) => (
+  <>
+    {getNotes(order).map(note => (
+      <small key={note} class="user-text order-note">
+        {t('Note: {note}', { note })}
+      </small>
+    ))}
+  </>
 )

@@ -7,39 +7,44 @@ import type { ProductGroup } from '../products/store-order.ts'
 import { buildHref, navigate, route } from '../state/router.ts'
 import { userCan } from '../state/shop-info.ts'
 import { Button } from '../ui/button.tsx'
+import { SearchField } from '../ui/fields.tsx'
 import { Checkbox } from '../ui/form.tsx'
 import { EmptyState, Notice, PageHeader } from '../ui/layout.tsx'
-import { toggleInSet } from '../ui/selection.ts'
 import { BuyerRows, describeTotal } from './buyer-rows.tsx'
+import { getBuyerSelection } from './buyer-selection.ts'
 import { GuestList } from './guest-list.tsx'
-import { groupBuyers, listVariants } from './guests.ts'
+import { createBuyerMatcher, groupBuyers, listVariants } from './guests.ts'
 import { fetchProductOrders, listOrderNumbers, type ProductOrder } from './product-orders.ts'
 import { ProductRefundDialog } from './product-refund-dialog.tsx'
+import { SelectionSummary } from './selection-summary.tsx'
 
 /** What a dialog acts on stays as it was when the dialog opened. */
-type OpenDialog = { name: 'email' | 'refund'; skus: readonly string[]; rows: readonly ProductOrder[] }
+type OpenDialog = { name: 'email' | 'refund'; rows: readonly ProductOrder[]; leftOutCount: number }
 
 export function ProductBuyers({ product, href }: { product: ProductGroup; href: string }) {
-  const [skippedSkus, setSkippedSkus] = useState<ReadonlySet<string>>(new Set())
-  const [choices, setChoices] = useState<ReadonlyMap<number, boolean>>(new Map())
+  const [query, setQuery] = useState('')
   const [dialog, setDialog] = useState<OpenDialog | null>(null)
 
   const allVariants = listVariants(product)
-  const variants = allVariants.filter(({ name }) => !skippedSkus.has(name))
-  const skus = variants.map(({ name }) => name)
+  const selection = getBuyerSelection(product)
+  const { variants, skus } = selection
   const { rows, error, reload } = useProductOrders(skus)
 
   if (route.value.action === 'print') return <GuestList title={product.title} variants={variants} backHref={href} />
 
   const { guests, inCheckout, former } = groupBuyers(rows ?? [], variants)
-  const isSelected = ({ order, plan }: ProductOrder) => choices.get(order.number) ?? plan.status !== 'done'
-  const selected = rows?.filter(isSelected) ?? []
-  const openDialog = (name: OpenDialog['name']) => () => setDialog({ name, skus, rows: selected })
+  const selected = rows?.filter(selection.has) ?? []
+  const leftOutCount = selection.countLeftOut(rows ?? [])
+  const openDialog = (name: OpenDialog['name']) => () => setDialog({ name, rows: selected, leftOutCount })
+
+  const matches = createBuyerMatcher(query)
+  const hiddenCount = selected.filter(row => !matches(row)).length
 
   const renderCheckbox = (group: readonly ProductOrder[], label: string) => {
-    const isChecked = group.every(isSelected)
-    const toggle = () => setChoices(new Map([...choices, ...group.map(row => [row.order.number, !isChecked] as const)]))
-    return <input type="checkbox" aria-label={label} checked={isChecked} onChange={toggle} />
+    const isChecked = group.every(selection.has)
+    const toggle = () => selection.setOrders(group, !isChecked)
+    const isMixed = !isChecked && group.some(selection.has)
+    return <input type="checkbox" aria-label={label} checked={isChecked} indeterminate={isMixed} onChange={toggle} />
   }
 
   return (
@@ -63,37 +68,49 @@ export function ProductBuyers({ product, href }: { product: ProductGroup; href: 
             )}
           </Notice>
         )}
-        {allVariants.length > 1 && (
+        {(allVariants.length > 1 || variants.length === 0) && (
           <fieldset class="row wrap" aria-label={t('Variants')}>
             {allVariants.map(({ name, label }) => (
               <Checkbox
                 key={name}
                 label={label}
-                checked={!skippedSkus.has(name)}
-                onChange={() => setSkippedSkus(toggleInSet(skippedSkus, [name], !skippedSkus.has(name)))}
+                checked={skus.includes(name)}
+                onChange={() => selection.setVariant(name, !skus.includes(name))}
               />
             ))}
           </fieldset>
         )}
+        <SearchField label={t('Search by name or order number')} value={query} onValueChange={setQuery} />
+        {hiddenCount > 0 && (
+          <p class="quiet">
+            {t('The search hides {count} checked orders. Email and Refund still include them.', { count: hiddenCount })}
+          </p>
+        )}
         <ActionError error={error} />
         {error !== null && <Button onClick={reload} label={t('Try again')} />}
         {rows?.length === 0 && <EmptyState text={t('Nobody has ordered this.')} />}
-        <BuyerRows title={t('Buyers')} rows={guests} renderCheckbox={renderCheckbox} />
-        <BuyerRows title={t('Still in checkout')} rows={inCheckout} renderCheckbox={renderCheckbox} />
-        <BuyerRows title={t('Returned or refunded')} rows={former} renderCheckbox={renderCheckbox} />
+        {rows !== null && rows.length > 0 && !rows.some(matches) && (
+          <EmptyState text={t('No orders match “{text}”.', { text: query })} />
+        )}
+        <BuyerRows title={t('Buyers')} rows={guests.filter(matches)} renderCheckbox={renderCheckbox} />
+        <BuyerRows title={t('Still in checkout')} rows={inCheckout.filter(matches)} renderCheckbox={renderCheckbox} />
+        <BuyerRows title={t('Returned or refunded')} rows={former.filter(matches)} renderCheckbox={renderCheckbox} />
       </div>
       {dialog?.name === 'email' && (
         <MessageDialog
           title={t('Email the buyers of {product}', { product: product.title })}
           orderNumbers={listOrderNumbers(dialog.rows)}
           onClose={() => setDialog(null)}
-        />
+        >
+          <SelectionSummary product={product} variants={variants} leftOutCount={dialog.leftOutCount} />
+        </MessageDialog>
       )}
       {dialog?.name === 'refund' && (
         <ProductRefundDialog
           product={product}
-          skus={dialog.skus}
+          selection={selection}
           rows={dialog.rows}
+          leftOutCount={dialog.leftOutCount}
           onClose={() => {
             setDialog(null)
             reload()

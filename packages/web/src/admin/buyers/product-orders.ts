@@ -6,6 +6,7 @@ import { ApiRequestError, apiGet, requestConcurrently } from '../../shared/api.t
 import { t } from '../../shared/i18n.ts'
 import { hasBeenCharged, isStillInShop } from '../orders/refund-plan.ts'
 import { loadSkusWithoutShipping } from '../shipping/parcel-contents.ts'
+import { getNotes } from '../shipping/ship-orders.ts'
 import { type ProductRefundPlan, planProductRefund } from './product-refund-plan.ts'
 
 /** The most orders that the screen lists. Refunding them takes about 40 minutes. */
@@ -53,6 +54,12 @@ export const selectByStatus = (rows: readonly ProductOrder[], status: ProductRef
   rows.filter(({ plan }) => plan.status === status)
 
 export const hasLeftShop = ({ order }: ProductOrder): boolean => !isStillInShop(order)
+
+/** A dialog shows only a few orders without scrolling, and a note such as "don't refund" must be among them. */
+export function putNotesFirst(rows: readonly ProductOrder[]): ProductOrder[] {
+  const hasNote = ({ order }: ProductOrder) => getNotes(order).length > 0
+  return [...rows.filter(hasNote), ...rows.filter(row => !hasNote(row))]
+}
 
 export const listOrderNumbers = (rows: readonly ProductOrder[]): number[] => rows.map(({ order }) => order.number)
 

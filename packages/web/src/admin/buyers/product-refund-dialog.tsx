@@ -19,6 +19,7 @@ import { Button } from '../ui/button.tsx'
 import { Dialog, DialogActions } from '../ui/dialog.tsx'
 import { Checkbox } from '../ui/form.tsx'
 import { Notice, SumRow } from '../ui/layout.tsx'
+import type { BuyerSelection } from './buyer-selection.ts'
 import { listVariants } from './guests.ts'
 import {
   hasLeftShop,
@@ -30,6 +31,7 @@ import {
 import { type ProductRefundOutcome, RefundResult } from './refund-result.tsx'
 import { RefundRows } from './refund-rows.tsx'
 import { refundProduct } from './refund-run.ts'
+import { SelectionSummary } from './selection-summary.tsx'
 
 /**
  * A repeated run starts with the last run's message. An order gets each text only once, so a retyped message with a
@@ -42,14 +44,22 @@ const repeatWindowMs = 30 * dayMs
 
 interface ProductRefundDialogProps {
   product: ProductGroup
-  /** The chosen variants. */
-  skus: readonly string[]
+  selection: BuyerSelection
+  /** The checked orders. */
   rows: readonly ProductOrder[]
+  leftOutCount: number
   onClose: () => void
 }
 
 /** Shows the preview, then the progress, and then the result. */
-export function ProductRefundDialog({ product, skus, rows: selected, onClose }: ProductRefundDialogProps) {
+export function ProductRefundDialog({
+  product,
+  selection,
+  rows: selected,
+  leftOutCount,
+  onClose,
+}: ProductRefundDialogProps) {
+  const { variants, skus, wantsArchiving } = selection
   const [includesShipped, setIncludesShipped] = useState(false)
   const shipped = selected.filter(hasLeftShop)
   const rows = includesShipped ? selected : selected.filter(row => !hasLeftShop(row))
@@ -57,7 +67,6 @@ export function ProductRefundDialog({ product, skus, rows: selected, onClose }: 
   const recipients = listOrderNumbers(rows.filter(({ plan }) => plan.status !== 'unpaid'))
   const message = useMessageDraft(recipients, getLastMessage(skus, selected))
 
-  const [wantsArchiving, setWantsArchiving] = useState(true)
   const onSale = skus.flatMap(name => products.value.get(name) ?? [])
   const canArchive = onSale.length > 0 && ready.length > 0 && userCan('stock')
 
@@ -90,7 +99,7 @@ export function ProductRefundDialog({ product, skus, rows: selected, onClose }: 
   if (outcome !== null) {
     return (
       <Dialog key="result" isWide title={title} onClose={onClose}>
-        <RefundResult outcome={outcome} skus={skus} />
+        <RefundResult outcome={outcome} selection={selection} />
         <DialogActions onCancel={onClose} />
       </Dialog>
     )
@@ -112,6 +121,7 @@ export function ProductRefundDialog({ product, skus, rows: selected, onClose }: 
 
   return (
     <Dialog key="preview" isWide title={title} onClose={onClose}>
+      <SelectionSummary product={product} variants={variants} leftOutCount={leftOutCount} />
       <RefundRows title={t('Will be refunded')} rows={ready} />
       <div class="sums">
         <SumRow class="total" label={t('Total')} amount={amount} />
@@ -132,7 +142,7 @@ export function ProductRefundDialog({ product, skus, rows: selected, onClose }: 
       {canArchive && (
         <Checkbox
           checked={wantsArchiving}
-          onChange={() => setWantsArchiving(!wantsArchiving)}
+          onChange={() => selection.setArchiving(!wantsArchiving)}
           label={describeArchiving(product, skus)}
         />
       )}

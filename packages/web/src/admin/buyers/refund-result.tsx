@@ -6,6 +6,7 @@ import { ActionError } from '../orders/order-dialog.tsx'
 import { formatCurrency } from '../state/format.ts'
 import { getErrorMessages } from '../ui/error-messages.ts'
 import { Notice } from '../ui/layout.tsx'
+import type { BuyerSelection } from './buyer-selection.ts'
 import {
   fetchProductOrders,
   hasLeftShop,
@@ -23,9 +24,9 @@ export interface ProductRefundOutcome extends RefundRunResult {
 }
 
 /** Reads the orders again, so that it also lists those that were placed or changed during the run. */
-export function RefundResult({ outcome, skus }: { outcome: ProductRefundOutcome; skus: readonly string[] }) {
+export function RefundResult({ outcome, selection }: { outcome: ProductRefundOutcome; selection: BuyerSelection }) {
   const { finished, refusedCount, errors, sentMessage, includesShipped } = outcome
-  const { data: rows, error } = useAsyncData(() => fetchProductOrders(skus), [])
+  const { data: rows, error } = useAsyncData(() => fetchProductOrders(selection.skus), [])
 
   if (error !== null) {
     return (
@@ -38,11 +39,12 @@ export function RefundResult({ outcome, skus }: { outcome: ProductRefundOutcome;
   if (rows === null) return <p class="quiet">{t('Loading orders…')}</p>
 
   const { amount, orderCount, includesPending, pendingCount } = summarizeRefunds(finished, rows)
+  const selected = rows.filter(selection.has)
   const isLeftOut = (row: ProductOrder) => !includesShipped && hasLeftShop(row)
-  const included = rows.filter(row => !isLeftOut(row))
-  const shipped = rows.filter(row => isLeftOut(row) && row.plan.status !== 'done')
+  const included = selected.filter(row => !isLeftOut(row))
+  const shipped = selected.filter(row => isLeftOut(row) && row.plan.status !== 'done')
   const remaining = selectByStatus(included, 'ready')
-  const unpaid = selectByStatus(rows, 'unpaid')
+  const unpaid = selectByStatus(selected, 'unpaid')
 
   return (
     <>

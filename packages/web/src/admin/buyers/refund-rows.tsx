@@ -2,7 +2,7 @@ import { t } from '../../shared/i18n.ts'
 import { describeRefundFailure } from '../orders/stripe-reasons.ts'
 import { formatCurrency } from '../state/format.ts'
 import { OrderRow, OrderSection } from './order-rows.tsx'
-import type { ProductOrder } from './product-orders.ts'
+import { type ProductOrder, putNotesFirst } from './product-orders.ts'
 import type { PlannedRefund, ProductRefundPlan } from './product-refund-plan.ts'
 
 const reasons: Record<Exclude<ProductRefundPlan, PlannedRefund>['reason'], string> = {
@@ -30,7 +30,7 @@ const reasons: Record<Exclude<ProductRefundPlan, PlannedRefund>['reason'], strin
 /** A titled list of orders, each with its refund or the reason why it gets none. */
 export const RefundRows = ({ title, rows }: { title: string; rows: readonly ProductOrder[] }) => (
   <OrderSection title={title} count={rows.length}>
-    {rows.map(({ order, plan }) => (
+    {putNotesFirst(rows).map(({ order, plan }) => (
       <OrderRow key={order.number} order={order} detail={describePlan({ order, plan })}>
         {plan.status === 'ready' && <span class="money">{formatCurrency(plan.amount)}</span>}
       </OrderRow>

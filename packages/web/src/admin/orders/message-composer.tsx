@@ -3,6 +3,7 @@ import { maxMessageLength } from '@bazaar/contract/store/email'
 import { useEffect, useState } from 'preact/hooks'
 import { type ApiRequestError, catchApiError, delay } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
+import type { Slots } from '../../shared/ui/components.tsx'
 import { useAction } from '../../shared/ui/hooks.ts'
 import { formatInteger } from '../state/format.ts'
 import { Button } from '../ui/button.tsx'
@@ -153,13 +154,13 @@ function DailyLimitWarning({ total, limit }: { total: number; limit: number | un
   )
 }
 
-interface MessageDialogProps {
+interface MessageDialogProps extends Slots<'children'> {
   title: string
   orderNumbers: readonly number[]
   onClose: () => void
 }
 
-export function MessageDialog({ title, orderNumbers, onClose }: MessageDialogProps) {
+export function MessageDialog({ title, orderNumbers, onClose, children }: MessageDialogProps) {
   const draft = useMessageDraft(orderNumbers)
   const { run, isBusy, error } = useAction()
   const [missed, setMissed] = useState<readonly SkippedOrder[]>([])
@@ -180,6 +181,7 @@ export function MessageDialog({ title, orderNumbers, onClose }: MessageDialogPro
 
   return (
     <Dialog title={title} onClose={onClose} isWide>
+      {!isDone && children}
       {isDone ? <SkippedOrders skipped={missed} /> : <MessageComposer draft={draft} label={t('Message')} isRequired />}
       <div class="stack dialog-footer">
         <ActionError error={error} />
