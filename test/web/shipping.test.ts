@@ -317,7 +317,7 @@ t.test('slips whose only order went on hold do not grow to all orders on the way
   await goTo('ship')
   await page.getByLabel(`Select order #${held.number}`).check()
   await clickLink('Packing slips')
-  await page.getByRole('heading', { name: '1 packing slip' }).waitFor()
+  await page.getByRole('heading', { name: 'Packing slip', exact: true }).waitFor()
   await withdrawFrom(held)
   await page.getByRole('heading', { name: '0 packing slips' }).waitFor()
 
