@@ -158,7 +158,7 @@ export class IndexWaiters {
     }
 
     return new Promise(resolve => {
-      const timer = this.#clock.setTimer(() => this.#settle(waiter, false), lookupWaitTimeoutMs)
+      const timer = this.#clock.setTimer(() => this.#finishWait(waiter, false), lookupWaitTimeoutMs)
       const waiter: Waiter = { index, timer, resolve }
       this.#waiters.add(waiter)
     })
@@ -166,15 +166,15 @@ export class IndexWaiters {
 
   advance(appliedIndex: number): void {
     for (const waiter of this.#waiters) {
-      if (waiter.index <= appliedIndex) this.#settle(waiter, true)
+      if (waiter.index <= appliedIndex) this.#finishWait(waiter, true)
     }
   }
 
   cancelAll(): void {
-    for (const waiter of this.#waiters) this.#settle(waiter, false)
+    for (const waiter of this.#waiters) this.#finishWait(waiter, false)
   }
 
-  #settle(waiter: Waiter, reached: boolean): void {
+  #finishWait(waiter: Waiter, reached: boolean): void {
     this.#waiters.delete(waiter)
     this.#clock.clearTimer(waiter.timer)
     waiter.resolve(reached)

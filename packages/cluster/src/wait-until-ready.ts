@@ -34,7 +34,7 @@ export async function waitUntilReady(shop: StartingShop): Promise<string | null>
   let allUpSinceMs = startedAtMs
   let readiness: Readiness = { state: 'not ready', message: null }
 
-  const isSettled = async () => {
+  const isWaitOver = async () => {
     shop.signal?.throwIfAborted()
     assertNoCrashLoop(processes)
 
@@ -52,7 +52,7 @@ export async function waitUntilReady(shop: StartingShop): Promise<string | null>
     return hasTimedOut(processes)
   }
 
-  await pollUntil(isSettled, Number.POSITIVE_INFINITY)
+  await pollUntil(isWaitOver, Number.POSITIVE_INFINITY)
   if (readiness.state !== 'not ready') return readiness.message
 
   const advice = getRecoveryAdvice(await shop.getStatus())

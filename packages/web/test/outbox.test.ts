@@ -140,7 +140,7 @@ t.test("a new order's note is sent again only while the order has none", async t
   }
 })
 
-t.test('only the newest three notices about settled writes stay', async t => {
+t.test('only the newest three notices about finished writes stay', async t => {
   for (const name of ['A', 'B', 'C', 'D']) {
     mockApi(unavailable(), {})
     await addStock(`/products/${name}/stock`)

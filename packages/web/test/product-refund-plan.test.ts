@@ -93,7 +93,7 @@ t.test('any other order is left alone, with the reason', async t => {
     ['withdrawn', { payment: { withdrawnAt: '2026-12-02T00:00:00Z' } }],
     ['mismatch', { payment: { mismatch: {} } }],
     ['goodwill', { refunded: 3, refundPurposes: [{ purpose: 'goodwill', from: 0, to: 3 }] }],
-    ['settled', { lines: [tickets(1)], waived: 30 }],
+    ['waived', { lines: [tickets(1)], waived: 30 }],
     ['otherAmount', { refunded: 30 }],
     ['otherAmount', { paid: 85, lines: [tickets(), record(1)] }],
     ['otherAmount', { paid: 85, lines: [tickets(), record()], state: 'cancelled' }],

@@ -153,7 +153,7 @@ t.test('a sale is resent only as the user who made it', async t => {
   t.hasStrict(headers, [{ authorization: 'Bearer renewed' }])
 })
 
-t.test('a late rejection does not bring back a sale that another tab has settled', async t => {
+t.test('a late rejection does not bring back a sale that another tab has finished', async t => {
   const sale = await sellMug()
   mockApi(createFailure('OUT_OF_STOCK'))
   const sending = sendQueuedSales()

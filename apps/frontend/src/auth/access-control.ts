@@ -133,7 +133,7 @@ export class AccessControl {
   }
 
   /** False while an invalid token may yet become valid: before the records load, or if a renewal may be undone. */
-  get areTokensSettled(): boolean {
+  get areTokensFinal(): boolean {
     return this.isLoaded && this.#tentativeRenewalCount === 0
   }
 

@@ -49,15 +49,15 @@ class CredentialLoader {
 
   async loadIfChanged(): Promise<void> {
     const { access } = this.#deps
-    const wasSettled = access.areTokensSettled
+    const wasFinal = access.areTokensFinal
     const filesVersion = getFilesVersion(this.paths)
-    if (`${wasSettled} ${filesVersion}` === this.#loadedVersion) return
+    if (`${wasFinal} ${filesVersion}` === this.#loadedVersion) return
 
-    // A renewal may begin or be undone while the files are read, so the tokens must be settled before and after.
+    // A renewal may begin or be undone while the files are read, so the tokens must be final before and after.
     const sessions = await this.#load()
-    const isSettled = wasSettled && access.areTokensSettled
-    if (isSettled) await this.#endOrphans(sessions)
-    this.#loadedVersion = `${isSettled} ${filesVersion}`
+    const isFinal = wasFinal && access.areTokensFinal
+    if (isFinal) await this.#endOrphans(sessions)
+    this.#loadedVersion = `${isFinal} ${filesVersion}`
   }
 
   async #load(): Promise<StoredSession[]> {

@@ -3,7 +3,7 @@ import { basename, dirname } from 'node:path'
 import { getAlignedDelayMs } from './background-task.ts'
 
 /** The pause between an event and the look at the files, because one update causes several events. */
-const settleMs = 20
+const debounceMs = 20
 
 /** How often the files are checked without an event. Network drives and the targets of symbolic links send none. */
 const recheckIntervalMs = 1000
@@ -21,24 +21,24 @@ export function watchFiles(paths: readonly string[], onChange: () => void, signa
   if (signal?.aborted) return { retry() {} }
 
   let version: string | null = getFilesVersion(paths)
-  let isSettling = false
+  let isDebouncing = false
   let timer = setTimeout(check, getAlignedDelayMs(performance.now(), recheckIntervalMs)).unref()
 
   function check(): void {
     const previousVersion = version
     version = getFilesVersion(paths)
-    isSettling = false
+    isDebouncing = false
     timer = setTimeout(check, getAlignedDelayMs(performance.now(), recheckIntervalMs)).unref()
 
     if (version !== previousVersion) onChange()
   }
 
   const watcher = watchDirectory(paths, () => {
-    if (isSettling) return
+    if (isDebouncing) return
 
-    isSettling = true
+    isDebouncing = true
     clearTimeout(timer)
-    timer = setTimeout(check, settleMs).unref()
+    timer = setTimeout(check, debounceMs).unref()
   })
 
   signal?.addEventListener('abort', () => {

@@ -180,11 +180,11 @@ async function waitUntilShared(
       () => true,
       () => false,
     )
-  const isSettled = async () => {
+  const isWaitOver = async () => {
     const local = await readLocalWebhooks(dataDirectory)
     return isShared(local) || local.isSharingDelayed
   }
-  if (isRunning) await pollUntil(isSettled, timeoutMs)
+  if (isRunning) await pollUntil(isWaitOver, timeoutMs)
   if (isShared(await readLocalWebhooks(dataDirectory))) return
 
   const when = isRunning ? 'later, as soon as the shop can save it' : 'when the shop starts'

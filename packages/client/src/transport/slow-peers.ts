@@ -55,9 +55,9 @@ export function waitForPeer<Result>(
   patienceMs: number,
   call: Promise<Result>,
 ): Promise<Result | undefined> {
-  const settled = new AbortController()
-  const timeout = sleepWhileRunning(clock, patienceMs, settled.signal).then(() => undefined)
-  return Promise.race([call, timeout]).finally(() => settled.abort())
+  const finished = new AbortController()
+  const timeout = sleepWhileRunning(clock, patienceMs, finished.signal).then(() => undefined)
+  return Promise.race([call, timeout]).finally(() => finished.abort())
 }
 
 /**

@@ -34,7 +34,7 @@ export const logFormats = {
   /** An order's `tracking` and `shipped`. */
   tracking: 6,
 
-  /** What a refund was for, and what was settled in another way. */
+  /** What a refund was for, and what was waived instead of refunded. */
   refundPurposes: 7,
 
   /** How staff paid a refund. */

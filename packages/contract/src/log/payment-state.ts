@@ -48,9 +48,9 @@ export function isPaymentActive(order: OrderWithPayment & StatusOrder): boolean 
   if (payment.isVoid) return false
 
   const { status, dispute, refundRequest, refundAttempt, failedRefund, emailStatus } = payment
-  const isUnsettled = status === 'open' || status === 'processing'
+  const isAwaitingPayment = status === 'open' || status === 'processing'
   const hasOpenItem = [dispute, refundRequest, refundAttempt, failedRefund].some(item => item !== undefined)
-  if (isUnsettled || hasOpenItem || emailStatus === 'pending') return true
+  if (isAwaitingPayment || hasOpenItem || emailStatus === 'pending') return true
 
   return hasOpenMismatch(order) || hasLatePaymentNotice(order) || hasOpenWithdrawal({ ...order, payment })
 }

@@ -267,12 +267,12 @@ function diffProduct(
 /**
  * Pairs each product in the file with the same product in the shop. A product's `name` is its SKU, or its title if it
  * has no SKU. Adding SKUs to a file changes the names, so titles are compared as a fallback to avoid duplicates.
- * The names in `settled` get no fallback.
+ * The names in `finalNames` get no fallback.
  */
 function matchProducts<Product extends CountedProduct>(
   fileProducts: readonly Product[],
   shopProducts: readonly ShopProduct[],
-  settled: ReadonlySet<string>,
+  finalNames: ReadonlySet<string>,
   fileListings: readonly ImportedListing[],
 ): Map<Product, ShopProduct> {
   // The shop's names are normalized again, because an older release may have stored them in another form.
@@ -293,7 +293,7 @@ function matchProducts<Product extends CountedProduct>(
   }
   const taken = new Set(matches.values())
   for (const imported of fileProducts) {
-    if (matches.has(imported) || settled.has(imported.name)) continue
+    if (matches.has(imported) || finalNames.has(imported.name)) continue
 
     const [existing, duplicate] =
       imported.title === undefined

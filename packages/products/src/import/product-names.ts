@@ -13,7 +13,7 @@ const getVariantKey = (title: string, values: readonly string[]) => [title, ...v
 
 /**
  * A product without a SKU is named after its title, which need not be unique. Returns the names that such products
- * have or get in this shop, by their names in the file, wherever their listings settle the question.
+ * have or get in this shop, by their names in the file, wherever their listings decide the question.
  */
 export function findShopNames(
   fileProducts: readonly Pick<ImportedProduct, 'name' | 'title'>[],

@@ -9,7 +9,7 @@ import {
 /** Minor units for each of an order's lines, and then for its shipping. */
 type Split = readonly number[]
 
-/** A rise of the refunded or the settled total, in minor units. */
+/** A rise of the refunded or the waived total, in minor units. */
 interface Increase {
   readonly amount: number
   readonly goodwill: number
@@ -19,14 +19,14 @@ interface Increase {
 
 /**
  * Follows the entries of an order with line taxes, oldest first, to find out what its refunds have paid for. The log
- * has only totals, so each amount is assigned to the returns that are open when it's refunded or settled, and stays
+ * has only totals, so each amount is assigned to the returns that are open when it's refunded or waived, and stays
  * there.
  */
 export class RefundAllocation {
   readonly #scale: number
   readonly #charged: Split
   readonly #refunds: Increase[] = []
-  readonly #settlements: Increase[] = []
+  readonly #waivers: Increase[] = []
 
   constructor({ lines, payment }: RefundedOrder) {
     this.#scale = getPaymentScale({ ...payment, lineTotals: payment?.lineTotals ?? lines.map(({ price }) => price) })
@@ -38,11 +38,11 @@ export class RefundAllocation {
     const returned = order.lines.map((line, at) => prorate(this.#charged[at] ?? 0, line.returned, line.quantity, 1))
     const due = order.state === 'cancelled' ? this.#charged : returned
     const refunded = rewind(this.#refunds, this.#toMinorUnits(order.refunded))
-    const settled = rewind(this.#settlements, this.#toMinorUnits(order.waived))
-    if (settled > 0) this.#settlements.push({ amount: settled, goodwill: 0, split: [] })
+    const waived = rewind(this.#waivers, this.#toMinorUnits(order.waived))
+    if (waived > 0) this.#waivers.push({ amount: waived, goodwill: 0, split: [] })
     if (refunded > 0) this.#refunds.push(this.#createRefund(order, refunded))
 
-    if (settled > 0) this.#assign(this.#settlements.slice(-1), due)
+    if (waived > 0) this.#assign(this.#waivers.slice(-1), due)
     if (refunded > 0) this.#assign(this.#refunds.slice(-1), due)
 
     // Money that was refunded in advance pays for later returns.
@@ -70,9 +70,9 @@ export class RefundAllocation {
     return { amount, goodwill, split: [...order.lines.map(() => 0), shipping] }
   }
 
-  /** Lets money without a purpose pay for what is due and neither refunded nor settled. */
+  /** Lets money without a purpose pay for what is due and neither refunded nor waived. */
   #assign(increases: readonly Increase[], due: Split): void {
-    const closed = this.#sumSplits([...this.#refunds, ...this.#settlements])
+    const closed = this.#sumSplits([...this.#refunds, ...this.#waivers])
     let open = closed.map((part, at) => Math.max(0, (due[at] ?? 0) - part))
     for (const increase of increases) {
       if (sum(open) === 0) return

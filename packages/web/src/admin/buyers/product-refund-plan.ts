@@ -34,7 +34,7 @@ type ReviewReason =
   | 'withdrawn'
   | 'mismatch'
   | 'goodwill'
-  | 'settled'
+  | 'waived'
   | 'otherAmount'
   | 'freeItems'
   | 'unusedShipping'
@@ -112,7 +112,7 @@ function findSpecialCase(order: OrderDetails): ReviewReason | null {
   if (hasOpenWithdrawal(order) || getHoldReason(order) === 'withdrawn') return 'withdrawn'
   if (order.payment.mismatch !== undefined) return 'mismatch'
   if (sumRefundsByPurpose(order, sumIssuedRefunds(order)).goodwill > 0) return 'goodwill'
-  return order.waived ? 'settled' : null
+  return order.waived ? 'waived' : null
 }
 
 /** In a currency with only whole units, this accepts the value rounded either way, as earlier refunds may require. */

@@ -21,7 +21,7 @@ const reasons: Record<Exclude<ProductRefundPlan, PlannedRefund>['reason'], strin
   withdrawn: t('The customer has withdrawn.'),
   mismatch: t('The payment needs to be checked.'),
   goodwill: t('The customer already got a goodwill refund.'),
-  settled: t('A return was settled without a refund.'),
+  waived: t('A return was settled without a refund.'),
   otherAmount: t('Because of another refund, return, or cancellation, a different amount is owed.'),
   freeItems: t('A refund would also cancel the order’s free items.'),
   unusedShipping: t('The remaining items need no shipping, so you may also owe the shipping cost.'),

@@ -144,7 +144,7 @@ export function RefundDialog({ state }: { state: DialogState }) {
   )
 }
 
-/** Settles a failed refund that the seller has paid in another way, such as by bank transfer. */
+/** Records that the seller has paid a failed refund in another way, such as by bank transfer. */
 export function RepaidDialog({ state }: { state: DialogState }) {
   const { order } = state
   const [method, setMethod] = useState<RefundMethod>('other')

@@ -26,7 +26,7 @@ export const getRefundableAmount = (order: OrderDetails): number => getRefundBal
 export const getOutstandingRefund = (order: OrderDetails): number => getRefundBalance(order).due
 export const getFailedRefundAmount = (order: OrderDetails): number => getRefundBalance(order).failed
 
-/** What the order will show as due once it's canceled. That leaves out whatever was marked as settled. */
+/** What the order will show as due once it's canceled. That leaves out whatever was waived. */
 export const getDueAfterCancellation = (order: OrderDetails): number =>
   getOutstandingRefund({ ...order, state: 'cancelled' })
 
@@ -59,7 +59,7 @@ function getItemsValue(order: OrderDetails, quantities: Quantities): number {
   return Math.max(0, sumAmounts([withSelected, -getRefundForReturns(order), -getAdvance(order)]))
 }
 
-/** What all returns so far entitle the customer to, less what was settled without a refund. */
+/** What all returns so far entitle the customer to, less what was waived. */
 function getRefundForReturns(order: OrderDetails): number {
   return roundUpRefund(sumAmounts([calculateReturnedValue(order), -(order.waived ?? 0)]), order.payment)
 }

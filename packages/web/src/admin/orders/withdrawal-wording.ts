@@ -3,11 +3,11 @@ import { listWithdrawals } from '@bazaar/contract/api/order-status'
 import { t } from '../../shared/i18n.ts'
 import { formatDay } from './order-labels.tsx'
 
-/** Says what the customer withdrew from, leaving out what was settled before their latest withdrawal. */
+/** Says what the customer withdrew from, leaving out what was resolved before their latest withdrawal. */
 export function listWithdrawalSentences(order: OrderWithBuyer): string[] {
-  const unsettled = listWithdrawals(order.payment).filter(({ isSettled }) => !isSettled)
+  const unresolved = listWithdrawals(order.payment).filter(({ isSettled }) => !isSettled)
 
-  return unsettled.map(withdrawal => {
+  return unresolved.map(withdrawal => {
     const date = formatDay(Date.parse(withdrawal.at))
     if (!withdrawal.isPartial) return t('The customer withdrew from the contract on {date}.', { date })
 

@@ -45,7 +45,7 @@ export class WaitingRefunds {
     })
   }
 
-  /** One alert covers all orders, because adding funds once settles them all. */
+  /** One alert covers all orders, because adding funds once releases all of their refunds. */
   get alerts(): Alert[] {
     const waiting = this.#pages.flatMap(page => page.get())
     if (waiting.length === 0) return []
