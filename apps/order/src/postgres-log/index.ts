@@ -1,8 +1,9 @@
 /**
- * All that the rest of the app uses of the PostgreSQL backend. `main.ts` loads it only if the shop has a database.
+ * The entry point of the PostgreSQL backend. `main.ts` imports it dynamically, and only if the shop has a database.
  *
- * The bundler wraps every module that such an import reaches in a lazy initializer. This file therefore takes the
- * replica as an argument, because importing `buildReplica` would wrap the whole order path as well.
+ * The bundler wraps every module that a dynamic import reaches in a lazy initializer. If this file imported
+ * `buildReplica`, all the code that handles orders would be wrapped too. So the caller builds the replica, and passes
+ * it in.
  */
 import { systemClock } from '@bazaar/contract'
 import type { ReplicatedLogOptions } from '../log/replicated-log.ts'
@@ -21,11 +22,14 @@ export interface PostgresServices {
   readonly records: RecordStorage
   /** Reaches a leader that is on another server. */
   readonly forwarding: CommandForwarding
-  /** The caller feeds it the frontend's responses, and adds it to the log's duties. */
+  /** The caller must pass it each response of the frontend to `GET /secrets`, and add it to the log's `duties`. */
   readonly secretsDuty: SecretsDuty
 }
 
-/** Takes a replica that was built on `openPostgresLog`, and the function that runs commands on that replica. */
+/**
+ * Opens record storage and command forwarding for a replica whose log came from `openPostgresLog`. `executeLocally`
+ * must run commands on that replica, without forwarding them.
+ */
 export function openPostgresServices(
   { databaseUrl, warn }: ReplicatedLogOptions,
   replica: RecordHost & { readonly log: PostgresLog },

@@ -15,10 +15,13 @@ import type { UploadedBody } from '../records/record-writer.ts'
 import type { LazySession } from './database/lazy-session.ts'
 import type { PreparedStatement } from './sql/statements.ts'
 
-/** The pause between rounds of erasing dead bodies. */
+/** The pause between rounds of erasing dead bodies. A body is dead if no record refers to it, and none ever will. */
 const eraseIntervalMs = 250
 
-/** How often the leader lists the table, because an insert by a deposed leader or a lost session may arrive late. */
+/**
+ * How often the leader lists all stored bodies to find those that no record refers to. Once per term isn't enough,
+ * because an insert from a former leader or from a broken connection may reach the database later.
+ */
 const listIntervalMs = 30_000
 
 export const bodyStatements = {
@@ -26,7 +29,10 @@ export const bodyStatements = {
     name: 'insert body',
     text: 'INSERT INTO bazaar_bodies VALUES ($1, $2) ON CONFLICT (id) DO UPDATE SET bytes = $2',
   },
-  /** Stores salt `$2` and `$5` bytes of request `$3`, from offset `$4`. */
+  /**
+   * Copies a body out of the forwarded request `$3`, where it starts at offset `$4` and has `$5` bytes. Stores it under
+   * ID `$1` with the salt `$2` in front, and returns its hash. Returns no row if the request is gone or was answered.
+   */
   copy: {
     name: 'copy body',
     text: `INSERT INTO bazaar_bodies
@@ -36,7 +42,10 @@ ON CONFLICT (id) DO UPDATE SET bytes = excluded.bytes RETURNING sha256(bytes)`,
   },
   select: { name: 'select body', text: 'SELECT bytes FROM bazaar_bodies WHERE id = $1' },
   selectIds: { name: 'select body ids', text: 'SELECT id FROM bazaar_bodies' },
-  /** Only the current leader deletes: after a dump was restored, another replica's log may be ahead of the database. */
+  /**
+   * Deletes the bodies with the IDs `$1`, but only if `$2` is the database's current term. After a dump is restored, a
+   * former leader may still have a newer log than the database, and would delete bodies that the restored log needs.
+   */
   delete: {
     name: 'delete bodies',
     text: 'DELETE FROM bazaar_bodies WHERE id = ANY($1) AND (SELECT term FROM bazaar_leader) = $2',
@@ -52,7 +61,7 @@ export interface PostgresBodyStoreDeps {
   readonly clock: Clock
 }
 
-/** Keeps one row per body. The leader erases the dead ones. */
+/** Stores each record body as a row of `bazaar_bodies`. The leader erases the bodies that records no longer need. */
 export class PostgresBodyStore implements BodyStore {
   readonly #deps: PostgresBodyStoreDeps
   readonly #stopping = new AbortController()
@@ -81,7 +90,7 @@ export class PostgresBodyStore implements BodyStore {
     await this.#insert(bodyStatements.insert, id, bytes)
   }
 
-  /** A body within a request that another server has forwarded. */
+  /** Refers to a body inside a request that another server has forwarded. Storing it copies it within the database. */
   getUploadedBody(requestId: string, offset: number, length: number): UploadedBody {
     const store = async (id: string, salt: Buffer): Promise<string> => {
       const [row] = await this.#insert(bodyStatements.copy, id, salt, requestId, offset, length)
@@ -123,7 +132,7 @@ export class PostgresBodyStore implements BodyStore {
     const { signal } = this.#stopping
 
     while (!signal.aborted) {
-      // The replica already reports an unreachable database, and the next round tries again.
+      // A database error can be ignored here: the log's own session reports outages, and the next round tries again.
       await this.#eraseDeadBodies().catch(rethrowUnexpected)
       await sleep(clock, eraseIntervalMs, signal)
       await changes.waitUntil(() => this.#hasWork, signal, listIntervalMs)

@@ -1,6 +1,9 @@
 import { Impairment, type LeaderDuty } from '../log/leader-duty.ts'
 
-/** The leader's server needs the shop's secrets for emails, refunds, and webhooks. Its frontend checks them. */
+/**
+ * Tracks whether this server can unlock the shop's secrets, as its frontend reports. The leader's server needs them to
+ * send emails, refunds, and webhooks.
+ */
 export class SecretsDuty implements LeaderDuty {
   readonly impairment = Impairment.noSecrets
   failure: string | null = null
@@ -10,9 +13,10 @@ export class SecretsDuty implements LeaderDuty {
     return this.#isWorking
   }
 
-  /** Takes the frontend's response to `GET /secrets`. It has no `isLocked` if the frontend couldn't find out. */
+  /** Records the frontend's response to `GET /secrets`. `isLocked` is absent if the frontend couldn't find out. */
   observe({ isLocked }: { readonly isLocked?: boolean }): void {
-    // New secrets can unlock all servers at once, so the leader gets one more round to notice that too.
+    // When the owner enters new secrets, all servers may recover at once. After a failure, this duty counts as working
+    // only from the second good response, so that the leader can notice its own recovery before it's replaced.
     this.#isWorking = isLocked === false && this.failure === null
     if (isLocked === undefined) return
 

@@ -14,13 +14,19 @@ interface CheckpointerDeps {
   readonly stateFile: StateFile
   readonly peerFormats: Pick<PeerFormats, 'known'>
   readonly getAppliedIndex: () => number
-  /** False while a Raft event is being handled, which may be saving the state or truncating the log. */
+  /**
+   * Returns false while a Raft event is being handled. The handler may be saving the state file or truncating the log,
+   * and a checkpoint must not write the state file at the same time.
+   */
   readonly maySaveState: () => boolean
   /** Called for any error but a full disk. */
   readonly onError: (error: unknown) => void
 }
 
-/** Syncs the log file, and saves how much of the log is synced and committed, and the peers' formats. */
+/**
+ * Makes checkpoints. A checkpoint syncs the log file, and then saves three things in `state.json`: how much of the log
+ * is synced, how much is committed, and which log formats the peers can read.
+ */
 export class Checkpointer {
   readonly #deps: CheckpointerDeps
   #timer: Timer | null = null
@@ -31,7 +37,10 @@ export class Checkpointer {
     this.#deps = deps
   }
 
-  /** Whether the last checkpoint failed on a full disk. Appends may still succeed then, but saving a vote wouldn't. */
+  /**
+   * Whether the last checkpoint failed because the disk was full. Log entries may still fit then, but the replica can't
+   * vote, because a vote is saved in the same file as a checkpoint.
+   */
   get hasFailed(): boolean {
     return this.#hasFailed
   }
@@ -46,7 +55,10 @@ export class Checkpointer {
     }, checkpointIntervalMs)
   }
 
-  /** Makes a checkpoint now. Schedules another until one finds nothing to do, which also retries on a full disk. */
+  /**
+   * Makes a checkpoint now. Unless everything was saved already, it also schedules the next one. That is how a
+   * checkpoint that was skipped, or that failed on a full disk, gets retried.
+   */
   async run(): Promise<void> {
     const { logFile, stateFile, getAppliedIndex, maySaveState, onError } = this.#deps
     try {

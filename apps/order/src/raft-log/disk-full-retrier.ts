@@ -6,7 +6,7 @@ const retryDelayMs = 200
 interface DiskFullRetrierDeps {
   readonly clock: Clock
   readonly isStopped: () => boolean
-  /** Called after every failed retry. */
+  /** Called after every retry that finds the disk still full. */
   readonly onFull: () => void
   /** Called once no write is waiting anymore. */
   readonly onWritable: () => void
@@ -25,7 +25,10 @@ export class DiskFullRetrier {
     return this.#waitingCount > 0
   }
 
-  /** Stays synchronous if `write` is, and succeeds. */
+  /**
+   * Runs `write`, and retries it for as long as the disk is full. If `write` is synchronous and succeeds at once, its
+   * result is returned directly instead of as a promise.
+   */
   run<T>(write: () => T | Promise<T>): T | Promise<T> {
     try {
       const result = write()

@@ -16,13 +16,16 @@ interface FlusherDeps {
   readonly onError: (error: unknown) => void
 }
 
-/** Decides when new entries are synced to disk, and knows how many of them are. One flush runs at a time. */
+/** Decides when to sync new log entries to disk, and tracks the last entry that is synced. One flush runs at a time. */
 export class Flusher {
   readonly #deps: FlusherDeps
   #durableIndex: number
   #isFlushing = false
   #pendingFlush: Promise<void> = Promise.resolve()
-  /** A flush that overlaps a truncation is ignored, because its entries may be gone. This counter detects that. */
+  /**
+   * Counts the log's truncations. If the count changes during a flush, the entries that were flushed may have been
+   * removed, so the flush doesn't mark them as durable.
+   */
   #truncationCount = 0
   #lastCatchUpFlushAtMs = Number.NEGATIVE_INFINITY
   #timer: Timer | null = null

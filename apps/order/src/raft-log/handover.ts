@@ -4,13 +4,22 @@ import type { LeaderDuty } from '../log/leader-duty.ts'
 import { Limitation } from '../log/limitation.ts'
 import { maxDiskFullLeaderMs, maxLinesPerBatch } from '../log/replicated-log.ts'
 
-/** A leader counts on a peer only if the peer has responded within two idle heartbeats. */
+/**
+ * Before a handover, the leader checks that enough peers are up to elect a successor. A peer that has been silent for
+ * this long (two heartbeats of an idle leader) counts as down.
+ */
 const maxPeerSilenceMs = 1000
 
-/** How long a replica lets others go first, for each stage of its `Limitation`. It outlasts an election timeout. */
+/**
+ * When the leader falls silent, a replica waits this long for each level of its `Limitation` before it asks for votes.
+ * The wait is longer than an election timeout, so a less limited replica gets elected first.
+ */
 const headStartMs = 1500
 
-/** How long a leader that gave way asks for no votes. It outlasts the wait of any replica that is better off. */
+/**
+ * After a leader has stepped down for a handover, it asks for no votes for this long. That is longer than any less
+ * limited replica waits (see `headStartMs`), so the old leader doesn't win the election itself.
+ */
 const standAsideMs = 6000
 
 interface HandoverDeps {
@@ -30,19 +39,22 @@ interface HandoverDeps {
 interface PeerReport {
   readonly canVote: boolean
   readonly isBetterOff: boolean
-  /** A replica that lacks entries gets no votes. */
+  /** Whether the peer has nearly all committed entries. A peer that is far behind couldn't win an election. */
   readonly isCaughtUp: boolean
 }
 
 interface Peer extends PeerReport {
   readonly seenAtMs: number
-  /** Since when `isBetterOff` has had its value. */
+  /** When `isBetterOff` last changed, or when the peer came back after a silence. */
   readonly sinceMs: number
 }
 
 /**
- * Moves the lead to the replica with the smallest `Limitation`. A leader gives way once a peer has been better off
- * for a while, and could be elected. Otherwise, an election would only interrupt the work that is still possible.
+ * Hands the leadership over when a full disk or a failed duty limits what the leader can do. A peer is "better off" if
+ * its `Limitation` is lower than the leader's.
+ *
+ * The leader steps down only once a peer has been better off for a while, and could win an election. Without such a
+ * peer, an election would only interrupt the work that the leader can still do.
  */
 export class Handover {
   readonly #deps: HandoverDeps
@@ -55,7 +67,7 @@ export class Handover {
     this.#deps = deps
   }
 
-  /** What this replica can't do, as it tells the leader. */
+  /** What this replica currently can't do. As a follower, it reports this to the leader in every append response. */
   get limitation(): Limitation {
     const { isWritable, hasCheckpointFailed, duties } = this.#deps
     if (!isWritable() || hasCheckpointFailed()) return Limitation.everything
@@ -63,11 +75,12 @@ export class Handover {
   }
 
   /**
-   * Whether this replica should ask for no votes yet. A leader that falls silent may have given way, so the replicas
-   * that are better off go first. The others could otherwise pass the lead among themselves forever.
+   * Whether this replica should wait before it asks for votes, because it has a limitation. A leader that falls silent
+   * may have stepped down for a handover, so the less limited replicas get the first chance. Without the wait, the
+   * limited replicas could keep electing each other forever.
    */
   shouldStandAside(): boolean {
-    // A non-voting replica sends pre-vote requests only to learn its peers' terms.
+    // A non-voting replica can't be elected, so it needn't wait. Its pre-vote requests only ask for its peers' terms.
     if (this.#deps.raft.role === 'learner') return false
 
     const { limitation } = this
@@ -78,29 +91,31 @@ export class Handover {
     return this.#leader !== null && now - this.#leaderSeenAtMs < limitation * headStartMs
   }
 
-  /** Adds to a follower's response whether this replica could help to replace the leader. */
+  /** Adds this follower's limitation, and whether it can vote, to a response. The leader needs both for a handover. */
   annotate(response: AppendResponse): AppendResponse {
     const diskShortage = this.limitation || undefined
     const cannotVote = diskShortage === Limitation.everything || this.#deps.raft.role === 'learner' || undefined
     return { ...response, cannotVote, diskShortage }
   }
 
-  /** Notes how a follower is doing, and gives way if that is due. */
+  /** Records what a follower reports in its response, and steps down as the leader if it's time for a handover. */
   consider({ from, matchIndex, cannotVote, diskShortage = Limitation.none }: AppendResponse): void {
     const { raft, duties, isWritable, getDurableIndex, clock, giveWay } = this.#deps
 
-    // A failed checkpoint doesn't count: it stops no work, and idle peers on the same disk may not have noticed.
+    // Unlike in `limitation`, a failed checkpoint isn't counted here, because the leader can still take orders. Also,
+    // idle peers on the same full disk may not have tried to write yet, and would wrongly seem better off.
     const failure = duties.find(duty => duty.failure !== null)?.failure
     const ownLimitation = isWritable() ? this.#getServerLimitation(failure === undefined) : Limitation.everything
     this.#notePeer(from, {
       canVote: !cannotVote,
       isBetterOff: diskShortage < ownLimitation,
-      // Under load, the latest batch is always still on its way.
+      // A busy follower is always about one batch behind, so that much still counts as caught up.
       isCaughtUp: matchIndex + maxLinesPerBatch >= raft.commitIndex,
     })
     if (ownLimitation === Limitation.none || raft.role !== 'leader' || !this.#isDue()) return
 
-    // Peers may not know yet that their disks are full too, unless they have stored what this replica couldn't.
+    // When this replica's disk is full, its peers' disks may be full too without their having noticed. So it steps down
+    // only once they have proved that they have space, by committing an entry that it couldn't store.
     if (!isWritable() && raft.commitIndex <= getDurableIndex()) return
 
     this.#peers.clear()
@@ -113,12 +128,18 @@ export class Handover {
     this.#leaderSeenAtMs = this.#deps.clock.now()
   }
 
-  /** A leader that has crashed didn't give way, so any replica may replace it at once. */
+  /**
+   * If the leader's connection closes, the leader has crashed or stopped, and no handover is in progress. Forgetting
+   * the leader lets this replica ask for votes without the wait in `shouldStandAside`.
+   */
   noteDisconnect(id: MemberId): void {
     if (id === this.#leader) this.#leader = null
   }
 
-  /** A server that can't run the background jobs is as bad a leader as one that can't save their results. */
+  /**
+   * The limitation of a replica that can still store log entries. Being unable to run background jobs ranks the same as
+   * being unable to store any body, because the jobs save their results in bodies.
+   */
   #getServerLimitation(canRunJobs: boolean): Limitation {
     return canRunJobs ? this.#deps.getBodyShortage() : Limitation.backgroundJobs
   }

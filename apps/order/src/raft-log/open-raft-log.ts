@@ -8,8 +8,8 @@ import { openReplicaFiles } from './recovery.ts'
 import { UnixTransport } from './transport.ts'
 
 /**
- * Replicas deny their vote until they notice that the leader is dead. That takes longer across cluster nodes, so a
- * candidate repeats its request up to this many times (0.8 s).
+ * When the leader dies, each replica denies its vote until it has noticed that for itself. Noticing takes longer when
+ * the replicas are on different cluster nodes, so there a candidate repeats its request up to this many times (0.8 s).
  */
 const multiNodeMaxFastRetries = 40
 

@@ -5,10 +5,16 @@ import type { FormatsByMember, MemberId, Message } from '@bazaar/raft'
 const oldestLogFormat = logFormats.initial
 
 /**
- * The newest log format that each peer can read, so that a new format needn't wait for a peer that is merely down.
+ * Remembers the newest log format that each peer can read. The log switches to a new format only if every replica reads
+ * it, and remembering lets that happen even while a peer is down.
  *
- * Only the leader hears from every replica, so it passes on what it knows. A candidate may have missed a rollback, so
- * it keeps no more than each of its voters knows. An older release passes on nothing, which makes a replica forget.
+ * Every message announces its sender's format. Followers rarely hear from each other, so two kinds of messages also
+ * pass on what the sender knows about the other replicas:
+ * - An append request. The leader hears from every replica, so a follower adopts what the leader knows.
+ * - A granted vote. The candidate may have missed that a peer was rolled back to an older release, so it takes the
+ *   lower of the format that it knows and the one that the voter knows.
+ *
+ * An older release passes on nothing. The recipient then assumes the oldest format for the other replicas.
  */
 export class PeerFormats {
   readonly #peers: readonly MemberId[]
@@ -28,12 +34,18 @@ export class PeerFormats {
     return Math.min(...this.#peers.map(peer => getFormat(this.#known, peer)))
   }
 
-  /** Adds what the recipient needs to know. `reads` is the format that this replica announces. */
+  /**
+   * Adds `reads`, the format that this replica announces, to an outgoing message. An append request or a granted vote
+   * also gets the formats that this replica knows for its peers.
+   */
   annotate(message: Message, reads: number): Message {
     return isRelay(message) ? { ...message, reads, peersRead: this.#known } : { ...message, reads }
   }
 
-  /** Learns from a message that arrives in `currentTerm`. Returns true if a format has changed. */
+  /**
+   * Updates the peers' formats from an incoming message, and returns true if any has changed. If the message is from a
+   * term before `currentTerm`, only the sender's own format is taken from it.
+   */
   learn(message: Message, currentTerm: number): boolean {
     const getNewFormat = (peer: MemberId): number => {
       if (peer === message.from) return message.reads ?? oldestLogFormat
@@ -51,7 +63,10 @@ export class PeerFormats {
     return true
   }
 
-  /** The most that this replica may assume of a peer, even if it restarts now and has only what was `saved`. */
+  /**
+   * The newest format that this replica might assume a peer reads. The formats that are `saved` on disk count too,
+   * because the replica would go back to them if it restarted now.
+   */
   getHighest(peer: MemberId, saved: FormatsByMember | undefined): number {
     return Math.max(getFormat(this.#known, peer), getFormat(saved, peer))
   }

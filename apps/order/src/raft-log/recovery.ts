@@ -127,22 +127,27 @@ async function setAsideLog(logFile: LogFile, stateFile: StateFile, renameLog: ()
   const onlyLogHasLatestTerm = !hasKnownTerm(state) || isOlderThanLog(state, logFile)
 
   if (onlyLogHasLatestTerm) {
-    // Save first, or a crash in between would lose that term.
+    // The latest term is known only from the log. Save it before renaming the log, or a crash between the two steps
+    // would lose it.
     await stateFile.save(newState)
     await renameLog()
   } else {
-    // Rename first, or a crash in between could let the corrupt log pass as valid at the next start.
+    // The new state says that none of the log is synced. If it were saved first and the process then crashed, the next
+    // start would take the corruption for an interrupted write, and keep the log. So rename the log first.
     await renameLog()
     await stateFile.save(newState)
   }
 }
 
-/** False for a new replica, and after the state file was lost. */
+/** Whether the state has this replica's true term and vote. False for a new replica, or if the state file was lost. */
 function hasKnownTerm({ term, vote }: ReplicaState): boolean {
   return term > 0 && vote !== unknownVote
 }
 
-/** A term is saved in the state file before it's used, so a newer term in the log means that the state is outdated. */
+/**
+ * Whether the state file is outdated. A replica saves each term there before it stores entries of that term, so the log
+ * can only have a later term if the state file was replaced by an older one.
+ */
 function isOlderThanLog(state: ReplicaState, logFile: LogFile): boolean {
   return hasKnownTerm(state) && logFile.lastTerm > state.term
 }
@@ -181,13 +186,16 @@ export async function openReplicaFiles(
 export interface ReplicaState extends HardState {
   readonly syncedBytes: number
   readonly commitIndex: number
-  /** See `PeerFormats`. An older release drops it, so that it can't go stale while that release runs. */
+  /**
+   * The newest log format that each peer can read (see `PeerFormats`). An older release leaves this field out when it
+   * saves the file, so no outdated formats are left after a rollback and another upgrade.
+   */
   readonly peerFormats?: FormatsByMember
 }
 
 /**
- * `state.json` with checksums. The replica count and the peers' formats have separate checksums, so that older releases
- * can still verify `crc`.
+ * `state.json` as it's stored, with checksums. Older releases compute `crc` without the replica count and the peers'
+ * formats, so each of those has its own checksum.
  */
 export type StoredReplicaState = ReplicaState & {
   readonly crc: string

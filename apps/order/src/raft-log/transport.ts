@@ -156,8 +156,8 @@ export class UnixTransport implements Transport {
   }
 
   /**
-   * Throws on a wrong sender or recipient. A leftover process of an earlier, larger cluster may still be sending
-   * messages.
+   * Throws if a message isn't addressed to this replica, or isn't from one of its peers. That can happen if a process
+   * of an earlier, larger cluster is still running.
    */
   #assertValidEndpoints({ from, to }: Message): void {
     const { id, members } = this.#options

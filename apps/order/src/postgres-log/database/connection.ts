@@ -3,17 +3,19 @@ import tls from 'node:tls'
 import pg from 'pg'
 
 /**
- * How long a server may be silent during each step of connecting. It's short, because a failover waits until each
- * server responds or times out.
+ * How long a server may be silent during each step of connecting. Opening a session waits until every server in the URL
+ * has responded or timed out, so a longer timeout would slow down a failover.
  */
 const connectStepTimeoutMs = 1000
 
 /**
- * Creates a client for one server's URL. Two settings get the meaning that they have in psql, which node-postgres
- * doesn't give them. Its `uselibpqcompat` option isn't used, because `sslmode=require` would then check nothing.
- * - `sslrootcert=system` stands for the trusted certificates, and implies `verify-full`.
- * - `sslmode=verify-ca` skips the host name, but only with a root certificate file, since anyone can get a certificate
- *   from a public authority.
+ * Creates a client for one server's URL. node-postgres interprets two TLS settings differently from psql, so this
+ * function gives them psql's meaning:
+ * - `sslrootcert=system` uses the system's trusted certificates, and implies `verify-full`.
+ * - `sslmode=verify-ca` doesn't check the host name. That applies only if the URL names a root certificate file,
+ *   because anyone can get a certificate for some other host from a public authority.
+ *
+ * node-postgres has the option `uselibpqcompat` for this, but with it, `sslmode=require` would check no certificate.
  */
 export function createClient(url: string, config: pg.ClientConfig): pg.Client {
   // If a parameter is repeated, node-postgres takes its last value, so appending one overrides it.
@@ -26,10 +28,11 @@ export function createClient(url: string, config: pg.ClientConfig): pg.Client {
   }
 
   if (parameters.sslmode === 'verify-ca' && parameters.sslrootcert) {
-    // For `verify-ca`, node-postgres would print a warning that it checks the host name.
+    // node-postgres treats `verify-ca` as `verify-full`, and prints a warning about that. Asking for `verify-full`
+    // avoids the warning, and the check of the host name is turned off below.
     const client = new pg.Client({ ...config, connectionString: `${url}&sslmode=verify-full` })
     const options = getTlsOptions(client)
-    // If the file is empty, Node.js trusts the public authorities instead.
+    // If the root certificate file is empty, Node.js trusts the public authorities, so the host name must be checked.
     if (options.ca) options.checkServerIdentity = () => undefined
     return client
   }
@@ -38,9 +41,11 @@ export function createClient(url: string, config: pg.ClientConfig): pg.Client {
 }
 
 /**
- * Connects, and gives up on a silent server. A slow name lookup says nothing about the server, so it may take the
- * client's whole connection timeout. Once `hurry` resolves, it gets only as long as any other step, so that a
- * failed server's name doesn't delay every connection to the others.
+ * Connects, and gives up if the server is silent for `connectStepTimeoutMs`.
+ *
+ * A slow DNS lookup doesn't mean that the server is down, so the lookup may take the client's whole connection timeout.
+ * The caller resolves `hurry` once another server has responded. From then on, the lookup gets the short timeout too,
+ * so that a dead server's name doesn't delay every connection to the other servers.
  */
 export async function connectClient(client: pg.Client, hurry: Promise<void>): Promise<void> {
   const socket = getSocket(client)
@@ -66,7 +71,10 @@ export function destroyConnection(client: pg.Client): void {
   getSocket(client).destroy()
 }
 
-/** The certificates of Node.js and the system. Before 22.15, Node.js can't list them, and uses its own by default. */
+/**
+ * Lists the root certificates that Node.js or the system trusts. Returns undefined before Node.js 22.15, which can't
+ * list them. The connection then uses only the certificates of Node.js.
+ */
 function readTrustedCertificates(): string[] | undefined {
   if (tls.getCACertificates === undefined) return undefined
   return [...new Set([...tls.getCACertificates('default'), ...tls.getCACertificates('system')])]
@@ -76,7 +84,10 @@ function getSocket(client: pg.Client): Socket {
   return (client as unknown as { connection: { stream: Socket } }).connection.stream
 }
 
-/** The options that the client will connect with. Its constructor ignores `ssl` if the URL has `sslmode`. */
+/**
+ * Returns the client's internal TLS options, so that they can be changed before it connects. Passing `ssl` to the
+ * constructor doesn't work, because node-postgres ignores it if the URL has `sslmode`.
+ */
 function getTlsOptions(client: pg.Client): tls.ConnectionOptions {
   return (client as unknown as { connection: { ssl: tls.ConnectionOptions } }).connection.ssl
 }

@@ -16,7 +16,7 @@ export class CreatedAtIndexBuilder {
   readonly #openSession: () => Promise<PostgresSession>
   readonly #warn: (message: string) => void
   #attemptCount = 0
-  /** Infinite during an attempt, and once the index is complete. */
+  /** When to try building the index next. It's infinity while an attempt is running, and once the index is complete. */
   #nextAttemptAtMs = 0
 
   constructor(openSession: () => Promise<PostgresSession>, warn: (message: string) => void) {
@@ -24,7 +24,10 @@ export class CreatedAtIndexBuilder {
     this.#warn = warn
   }
 
-  /** Starts an attempt if one is due, as when the database was down at the start, or a build was interrupted. */
+  /**
+   * Starts a build if the index is still missing and the retry delay has passed. The index can be missing because the
+   * database was down at startup, or because a build was interrupted.
+   */
   async retryIfMissing(logSession: PostgresSession): Promise<void> {
     if (systemClock.now() < this.#nextAttemptAtMs) return
 
@@ -32,7 +35,10 @@ export class CreatedAtIndexBuilder {
     else this.#nextAttemptAtMs = Number.POSITIVE_INFINITY
   }
 
-  /** Uses `spareSession` or a new one, and closes it. Never rejects. */
+  /**
+   * Builds the index if it's missing, in `spareSession` or in a new session, and then closes that session. A failure is
+   * logged and schedules a retry, so this never rejects.
+   */
   async attempt(spareSession?: PostgresSession): Promise<void> {
     this.#nextAttemptAtMs = Number.POSITIVE_INFINITY
     try {
@@ -45,7 +51,7 @@ export class CreatedAtIndexBuilder {
   }
 }
 
-/** Returns false if another replica is building the index. Closes the session. */
+/** Builds the index unless it exists, and closes the session. Returns false if another replica is building it. */
 async function buildIfMissing(session: PostgresSession): Promise<boolean> {
   const hasLock = (await session.queryValue(statements.tryNamedLock, ['index'])) === true
   if (hasLock && (await session.queryValue(selectIsMissing))) {

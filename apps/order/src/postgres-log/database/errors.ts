@@ -16,7 +16,9 @@ const sqlState = {
 /** SQLSTATE class 28: the login was rejected. */
 const authorizationErrorPattern = /^28...$/
 
-/** What keeps a connection from being encrypted, by error code. The first match counts. */
+/**
+ * Pairs of a pattern for TLS error codes and the explanation to show for them. The first pattern that matches is used.
+ */
 const encryptionProblems: readonly (readonly [RegExp, string])[] = [
   [/^NO_TLS$/, "the database doesn't offer encryption: turn it on there, or remove sslmode from the URL"],
   [/^TLS_FILE$/, "a certificate or key file in the database URL can't be read"],
@@ -30,8 +32,9 @@ const encryptionProblems: readonly (readonly [RegExp, string])[] = [
 ]
 
 /**
- * Every failover passes through the errors about standbys, and customers can see them. So they only say what the shop
- * is waiting for: under a failover manager, promoting a standby or changing its settings by hand does harm.
+ * This error and the other errors about standbys occur briefly in every normal failover, and customers can see them. So
+ * they only say what the shop is waiting for. They don't suggest promoting a standby or changing its settings, because
+ * doing that by hand is harmful if a failover manager is in charge.
  */
 export const standbyServerError = createDatabaseError(
   'STANDBY',
@@ -75,7 +78,10 @@ export const partialShopError = createDatabaseError(
   `the database has only a part of a shop: if no restore is running, ${restoreAdvice}`,
 )
 
-/** node-postgres has no code for some failures to connect. */
+/**
+ * Returns the code of an error from connecting. Two failures have no useful code, so they get their own: `TLS_FILE` if
+ * a certificate or key file can't be opened, and `NO_TLS` if the server doesn't offer encryption.
+ */
 export function getConnectionErrorCode({ code, syscall, message }: NodeJS.ErrnoException): string | undefined {
   if (syscall === 'open') return 'TLS_FILE'
   return message.includes('does not support SSL') ? 'NO_TLS' : code
@@ -141,7 +147,10 @@ function findEncryptionProblem(error: unknown): string | undefined {
   return encryptionProblems.find(([pattern]) => pattern.test(getErrorCode(error)))?.[1]
 }
 
-/** A connection pooler such as PgBouncer gives itself away by mixing up different sessions' prepared statements. */
+/**
+ * Whether the error shows that a connection pooler, such as PgBouncer, shares sessions between clients. With such a
+ * pooler, a prepared statement unexpectedly exists already, or is missing.
+ */
 function isPoolerError(error: unknown): boolean {
   const code = getErrorCode(error)
   return (

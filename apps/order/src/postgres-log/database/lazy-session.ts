@@ -9,8 +9,9 @@ import { checkShopPresence } from './shop-presence.ts'
 const permissionErrorCodes = ['42501', '42P01']
 
 /**
- * Commands are planned once, and use the index even while their table is empty. A scan would later read every dead row
- * that a long transaction keeps there.
+ * SQL that makes the session for commands plan each statement once, and always use an index. While `bazaar_requests` is
+ * empty, PostgreSQL would choose to scan it. That plan becomes slow when a long transaction elsewhere keeps VACUUM from
+ * removing the table's deleted rows.
  */
 const commandPlansSql = 'SET plan_cache_mode = force_generic_plan; SET enable_seqscan = off; SET jit = off'
 
@@ -18,14 +19,20 @@ const tasksByPurpose = { records: 'store settings and images', commands: 'pass o
 
 export type SessionPurpose = keyof typeof tasksByPurpose
 
-/** A lock timeout also fails the queries that are queued behind it, so that they don't pile up while the lock lasts. */
+/**
+ * A query timed out waiting for a lock. The queries that were queued behind it on the same session fail with this error
+ * too, so that they don't pile up while the table stays locked.
+ */
 export class LockedTableError extends BazaarError {
   constructor() {
     super('NO_QUORUM', 'a table in the database is locked; try again shortly')
   }
 }
 
-/** A database session beside the log's, so that neither waits for the other. It connects when it is needed. */
+/**
+ * An extra database session for records or forwarded commands, so that their queries and the log's don't wait for each
+ * other. It connects at the first query, and again at the next query after an error.
+ */
 export class LazySession {
   readonly purpose: SessionPurpose
   readonly #databaseUrl: string
@@ -85,7 +92,10 @@ export class LazySession {
     return session
   }
 
-  /** Frontends retry `NO_QUORUM`, so the problems that only an operator can fix get another reason. */
+  /**
+   * Converts a database error for the frontend, which retries after `NO_QUORUM`. Retrying can't fix a full disk or a
+   * missing privilege, so those become `OVERLOADED` instead.
+   */
   #toBazaarError(error: NodeJS.ErrnoException): BazaarError {
     if (isLockTimeout(error)) return new LockedTableError()
     if (permissionErrorCodes.includes(error.code ?? '')) {

@@ -1,11 +1,11 @@
 /**
- * Decides between several database servers that all accept writes. Two situations lead there, and they look alike:
+ * Chooses among several database servers that all accept writes. That happens in two situations, which look alike:
  * - In a failover, the synchronous standby was promoted while the old primary still runs. The old primary may have one
- *   more write, which no standby confirmed. The shop must move to the standby.
+ *   more write, which no standby confirmed. The shop must move to the promoted standby.
  * - Another standby was promoted by mistake. It lacks confirmed orders, so the shop must stay on the real primary.
  *
- * The leader sends a write only after the last one was confirmed. So a synchronous standby lacks at most one write, and
- * a server that lacks more wasn't the synchronous standby.
+ * The number of missing writes tells them apart. The leader sends a write only after its previous one was confirmed, so
+ * the synchronous standby lacks at most one. A server that lacks more can't have been the synchronous standby.
  */
 
 /** What a server that accepts writes has stored. */
@@ -16,14 +16,21 @@ export interface PrimaryState {
   /** The term and index of the last log entry. */
   readonly term: number
   readonly index: number
-  /** Where the log ended before its last transaction. The entries up to there were certainly confirmed. */
+  /**
+   * The index of the last entry before the log's latest transaction. The leader starts a write only after the previous
+   * one was confirmed, so the entries up to this index were certainly confirmed.
+   */
   readonly confirmedIndex: number
   /** The last term that a leader has claimed, and how many heartbeats it has written since. */
   readonly claimedTerm: number
   readonly heartbeatCount: number
 }
 
-/** Sorts the newest log first. A primary that a standby has replaced comes last, however long its log is. */
+/**
+ * Sorts the servers so that the one with the newest log comes first. An old primary comes last, however long its log
+ * is, if it's waiting for a standby and a server on a later timeline has all the writes that it's known to have
+ * confirmed.
+ */
 export function rankPrimaries<Primary extends PrimaryState>(primaries: readonly Primary[]): Primary[] {
   const isReplaced = (primary: Primary): boolean =>
     primary.isWaitingForStandby &&
@@ -39,7 +46,8 @@ export function rankPrimaries<Primary extends PrimaryState>(primaries: readonly 
 export function hasConfirmedMore(primary: PrimaryState, other: PrimaryState): boolean {
   if (primary.confirmedIndex > other.index) return true
 
-  // A leader writes the first entry of its term only after its claim was confirmed.
+  // A leader first claims its term in `bazaar_leader`, and appends entries only after that write is confirmed. So an
+  // entry from a later term than `other` knows of proves that `other` lacks a confirmed claim.
   if (primary.term > other.claimedTerm) return true
 
   return primary.claimedTerm === other.claimedTerm && primary.heartbeatCount > other.heartbeatCount + 1

@@ -1,14 +1,14 @@
 import type { PostgresSession } from './session.ts'
 
 /**
- * SQL that creates what records need:
+ * SQL that creates the tables for records and forwarding:
  * - `bazaar_bodies`: one row per body. Images are compressed already, so `EXTERNAL` keeps PostgreSQL from trying again.
- * - `bazaar_requests`: the writes that other servers forward to the leader. A lost row only causes a retry, so the
- *   table is unlogged.
- * - `bazaar_location`: a random id. It's a materialized view, because a dump contains only the view's query: a database
- *   that is loaded from a dump gets another id, whereas a standby database has the id of its primary.
+ * - `bazaar_requests`: the commands and record writes that other servers forward to the leader. A lost row only causes
+ *   a retry, so the table is unlogged.
+ * - `bazaar_location`: a random ID that identifies this database. It's a materialized view, because a dump contains
+ *   only the view's query. So a database that is loaded from a dump gets a new ID, while a standby has its primary's.
  *
- * A database user who may not create tables can still take orders.
+ * A missing privilege is ignored, so that a shop whose database user can't create tables can still take orders.
  */
 const createRecordTablesSql = `SELECT pg_advisory_xact_lock(hashtext('bazaar schema'));
 DO $$ BEGIN
@@ -36,7 +36,7 @@ const isRecordSchemaComplete = {
 
 const selectRandomId = { name: 'location id', text: 'SELECT id FROM bazaar_location' }
 
-/** The database's own id tells apart a copy made with `CREATE DATABASE … TEMPLATE`, which has the same random id. */
+/** A copy made with `CREATE DATABASE … TEMPLATE` has the same random ID as the original, but a different OID. */
 const selectDatabaseOid = {
   name: 'database oid',
   text: 'SELECT oid FROM pg_database WHERE datname = current_database()',

@@ -16,14 +16,16 @@ import { hasConfirmedMore, type PrimaryState, rankPrimaries } from './primary-ra
 const defaultQueryTimeoutMs = 10_000
 
 /**
- * How long one of several primaries may take to confirm a write. `isWaitingForStandby` reports a write after one
- * second. This is longer, so that the next attempt sees a write that timed out.
+ * When several servers accept writes, the chosen one may have to prove with a test write that its standby still
+ * confirms writes. This is the timeout for that write. It's longer than the one second after which
+ * `isWaitingForStandby` reports a stuck write, so the next attempt to connect sees that this one got stuck.
  */
 const confirmationTimeoutMs = 1500
 
 /**
- * Once a standby has responded, the other servers' name lookups get this much extra time. One of them may be the
- * primary, but the standby may also be promoted meanwhile, which only the next attempt would notice.
+ * When a standby has responded but the DNS lookups of other servers are still running, those lookups get this much
+ * extra time, because one of those servers may be the primary. The time is limited because the standby may be promoted
+ * meanwhile, and only a new attempt to connect would notice that.
  */
 const lookupGraceMs = 2000
 
@@ -32,8 +34,10 @@ const lockTimeoutMs = 1000
 
 /**
  * SQL that sets up every database session:
- * - Commits wait until the standby server has the data, or has applied it if the database asks for that.
- * - Each statement sees the latest commits. With a stricter default, a barrier would fail when it meets a heartbeat.
+ * - Commits wait until the standby server has the data. If the database is set to `remote_apply`, which waits even
+ *   longer, that setting is kept.
+ * - Each statement sees the latest commits. Under a stricter isolation level, `confirmLastIndex` would fail whenever
+ *   the leader's heartbeat updated the same row at the same time.
  * - `bazaar.mark` detects a connection pooler: a new connection already has this setting only if it is being reused.
  * - NOTICE messages are turned off, because `PostgresSession` disconnects when it receives one.
  * - The server drops an unreachable client after 5 s and releases its locks. Keepalives do that for an idle connection,
@@ -49,7 +53,8 @@ SELECT set_config(name, '0', false) FROM pg_settings
 WHERE name IN ('statement_timeout', 'transaction_timeout', 'idle_session_timeout', 'idle_in_transaction_session_timeout')`
 
 /**
- * Each warning names its C source file. These only warn of transaction ID wraparound, and of a filling NOTIFY queue.
+ * A warning from PostgreSQL normally ends the session. Each warning names the PostgreSQL source file that raised it,
+ * and those from these two files are ignored. They only say that transaction IDs or the NOTIFY queue are running out.
  */
 const harmlessWarningSources = ['varsup.c', 'async.c']
 
@@ -66,14 +71,15 @@ interface QueryResult {
 }
 
 /**
- * A connection to the primary database server. An unexpected error closes it. So does a warning, because PostgreSQL
- * merely warns when it commits rows without waiting for the standby, and a failover would lose those rows.
+ * A connection to the primary database server. An unexpected error closes it, and so does a warning. If PostgreSQL
+ * stops waiting for the standby during a commit, it reports success with only a warning, although a failover could lose
+ * that commit.
  */
 export class PostgresSession {
   readonly #client: pg.Client
   /**
-   * The server's PostgreSQL timeline, which goes up with each failover to a standby. If the server was picked among
-   * several primaries, the number is higher than theirs.
+   * The server's PostgreSQL timeline, which goes up with each failover to a standby. If this server was picked among
+   * several primaries, `pickNewestSession` may have raised the number above those of the others.
    */
   timeline: number
   /** The reject functions of all queued and running queries. */
@@ -148,7 +154,8 @@ export class PostgresSession {
       if (sessionMark === 'set') throw connectionPoolerError
 
       await client.query(sessionSetupSql)
-      // Replicas find each other by this name, and a pooler or the URL may have replaced the one sent when connecting.
+      // Replicas recognize each other's sessions by this name. Set it again, because a connection pooler or a parameter
+      // in the URL may have replaced the name that was sent when connecting.
       await client.query(`SET application_name = ${client.escapeLiteral(applicationName)}`)
       return new PostgresSession(client, await readTimeline(client))
     } catch (error) {
@@ -255,7 +262,10 @@ export class PostgresSession {
   }
 }
 
-/** Merges one error per server. The result has a code only if all servers except standbys failed with the same one. */
+/**
+ * Combines the errors of all servers into one. It gets an error code only if all servers failed with the same code. A
+ * standby's error is left out of that comparison, unless every server is a standby.
+ */
 function combineConnectionErrors(servers: readonly string[], errors: readonly DatabaseError[]): DatabaseError {
   const descriptions = errors.map(({ message, code }, index) => {
     const host = getPostgresHost(servers[index] as string)
@@ -284,8 +294,9 @@ async function pickNewestSession(sessions: readonly PostgresSession[]): Promise<
     const [newest, ...others] = rankPrimaries(primaries) as [Primary, ...Primary[]]
     const rivals = others.filter(other => other.timeline >= newest.timeline)
 
-    // If a standby was promoted by mistake, it has a later timeline than the real primary. The session gets an even
-    // later one, so that the replica rejects that standby even while the real primary is down.
+    // A standby that was promoted by mistake has a later timeline than the real primary. A replica rejects a server
+    // that lacks entries only if that server's timeline is earlier than one that it has seen. So the real primary's
+    // session gets an even later timeline, and that standby is rejected even while the real primary is down.
     if (rivals.length > 0 && newest.index > 0) {
       const isProven = rivals.every(rival => hasConfirmedMore(newest, rival))
       if (!isProven) await confirmWrite(newest)
@@ -301,7 +312,10 @@ async function pickNewestSession(sessions: readonly PostgresSession[]): Promise<
   }
 }
 
-/** Throws for a primary that was replaced, because its synchronous standby no longer confirms its writes. */
+/**
+ * Checks that the server can still commit a write. Throws if it's an old primary whose synchronous standby was
+ * promoted, because that standby no longer confirms its writes.
+ */
 async function confirmWrite({ session, isWaitingForStandby }: Primary): Promise<void> {
   if (isWaitingForStandby) throw standbyUnavailableError
   await session.query(statements.confirmLastIndex, [], confirmationTimeoutMs)

@@ -1,7 +1,11 @@
 import { missingShopError, partialShopError } from './errors.ts'
 import type { PostgresSession } from './session.ts'
 
-/** A dump creates the tables, fills them, adds their keys and indexes, and fills the materialized view last. */
+/**
+ * Reads whether the log's two main tables exist, and whether a restore is unfinished. Restoring a dump creates the
+ * tables, fills them, adds their keys, and fills the materialized view last. So a table without a primary key, or a
+ * materialized view that isn't filled, means that the restore hasn't finished.
+ */
 const selectSchemaState = {
   name: 'schema state',
   text: `SELECT count(*) FILTER (WHERE relname IN ('bazaar_log', 'bazaar_leader')) = 2,
@@ -17,8 +21,9 @@ const selectRowState = {
 }
 
 /**
- * Call this before creating anything, because a table or a row of ours would make a restore fail.
- * @throws DatabaseError, and ends the session, if the database has only a part of a shop, or none though it should
+ * Checks that the database has a complete shop, or has none and `mayBeNew` allows that. Call this before creating any
+ * table or row: someone may be restoring a dump, which would fail on anything that already exists.
+ * @throws DatabaseError, and ends the session, if the check fails
  */
 export async function checkShopPresence(session: PostgresSession, { mayBeNew }: { mayBeNew: boolean }): Promise<void> {
   const [hasTables, isUnfinished] = (await session.query(selectSchemaState)).rows[0] ?? []
@@ -29,7 +34,10 @@ export async function checkShopPresence(session: PostgresSession, { mayBeNew }: 
   if (hasTables && !hasLeaderRow) throw endSession(session, partialShopError)
 }
 
-/** Returns the error to throw. With an open session, it would count as a bug instead of causing a reconnection. */
+/**
+ * Ends the session, and returns `reason` for the caller to throw. `PostgresSessionManager` reconnects after an error
+ * only if the session has ended. It treats an error in an open session as a bug, which stops the replica.
+ */
 export function endSession(session: PostgresSession, reason: Error): Error {
   session.end(reason)
   return reason

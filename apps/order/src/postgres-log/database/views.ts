@@ -17,10 +17,16 @@ const maxStockLag = 200
 const maxStockLagForLeader = 4000
 const entriesPerStockUpdate = 1000
 
-/** Orders wait behind an update of `bazaar_stock`. If the database has died, they still have time to retry. */
+/**
+ * The timeout for an update of `bazaar_stock`. Orders use the same session and wait behind the update, so the timeout
+ * is short enough that they can still be retried if the database has died.
+ */
 const stockTimeoutMs = 4000
 
-/** Releases that only read this log format or older ones never need to be kept from becoming leader. */
+/**
+ * Up to this log format, `installFormatGuard` does nothing. Only later formats need a trigger that keeps older releases
+ * from becoming the leader.
+ */
 const lastUnguardedFormat = logFormats.fencing - 1
 
 /** How long to wait before retrying a schema change that failed, such as replacing a view that was in use. */
@@ -60,7 +66,8 @@ export class SqlViewManager {
     for (const name of this.#uncheckedViews) {
       try {
         await session.query(statements.ensureView[name])
-        // Another replica may have had the schema's lock, for something else. The next call then tries again.
+        // `ensureView` does nothing while another replica holds the lock for schema changes, so check whether it
+        // worked. If it didn't, the next call tries again.
         if (await session.queryValue(statements.isViewOutdated, [name])) return
         this.#uncheckedViews.delete(name)
       } catch (error) {

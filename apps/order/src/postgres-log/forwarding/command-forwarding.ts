@@ -7,21 +7,24 @@ import { commandRequests } from '../sql/request-statements.ts'
 import { Forwarder } from './forwarder.ts'
 import type { ForwardingChannel } from './forwarding-duty.ts'
 
-/** A frontend sends one new batch at a time, but retries each failed batch by itself. */
+/**
+ * The most batches of commands that may wait for a leader on another server. A frontend sends only one new batch at a
+ * time, but it retries failed batches independently, so many can be waiting at once.
+ */
 const maxForwardedBatches = 1024
 
 type CommandExecutor = (call: unknown, callerSignal?: AbortSignal, term?: number) => Promise<CommandResult[]>
 
 interface ForwardedResults {
   readonly results: CommandResult[]
-  /** A stand-in of version 1.3 crashes without this member. */
+  /** Always null. It's still sent because a stand-in that runs version 1.3 crashes if a response lacks this member. */
   readonly lines: null
 }
 
 export interface CommandForwarding {
   readonly execute: CommandExecutor
   readonly channel: ForwardingChannel
-  /** `onCall` runs before each call from another server. */
+  /** Starts serving other servers' commands whenever this replica leads. `onCall` runs before each of their batches. */
   start(onCall: () => void): void
   stop(): void
 }
@@ -35,7 +38,7 @@ export function openCommandForwarding(
   let noteCall = (): void => {}
   const forwarder = new Forwarder<ForwardedResults>({
     kind: commandRequests,
-    // Commands have a session of their own, so that they don't wait behind an image.
+    // Commands don't share the session for records, so that an order never waits behind an image upload.
     session: new LazySession(databaseUrl, 'commands', writeTimeoutMs),
     log,
     maxPending: maxForwardedBatches,
@@ -58,11 +61,13 @@ export function openCommandForwarding(
       try {
         const { results } = await forwarder.forward(Buffer.from(JSON.stringify({ call, term })))
 
-        // Lookups wait for what their server's clients have seen, so it needs those lines even if it's cut off next.
+        // Once the frontend has seen these results, its product lookups wait until this server's catalog has them too.
+        // Read their log lines now, so that lookups still work if the database becomes unreachable right afterward.
         await log.standIn.catchUpTo(getLastIndex(results))
         return results
       } finally {
-        // Readiness checks send empty batches, which wait for no commit and would hide how long orders take.
+        // Empty batches aren't measured. Readiness checks send them, and they need no commit, so they would make
+        // forwarded orders look faster than they are.
         if (Array.isArray(call) && call.length > 0) forwardDurationHistogram.observe((clock.now() - startedAtMs) / 1000)
       }
     },

@@ -12,13 +12,19 @@ import { type LazySession, LockedTableError } from '../database/lazy-session.ts'
 import type { PostgresLog } from '../log/postgres-log.ts'
 import { forwardTimeoutMs, type RequestKind, requestStatements, senderIdLength } from '../sql/request-statements.ts'
 
-/** How often the leader checks that it still listens, and looks for the record writes of older releases. */
+/**
+ * How often the leader checks that its connection still listens for requests. It then also looks for record writes from
+ * older releases, which send no notifications.
+ */
 const requestPollIntervalMs = 500
 
 /** How often a waiting sender notifies the leader again and looks for responses, in case a notification was lost. */
 const responsePollIntervalMs = 100
 
-/** A leader that can't listen for this long gives way. One lost connection is replaced much sooner. */
+/**
+ * If the leader can't listen for requests for this long, it asks to be replaced. Reconnecting takes much less time, so
+ * one dropped connection doesn't cause a handover.
+ */
 const maxListenFailureMs = 5000
 
 const requestIdPattern = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/
@@ -27,9 +33,12 @@ export interface ForwarderDeps<Response> {
   readonly kind: RequestKind
   readonly session: LazySession
   readonly log: Pick<PostgresLog, 'leadership' | 'changes'>
-  /** How many calls a sender may have waiting. The leader runs half as many, to leave room for its own server. */
+  /**
+   * How many forwarded calls this replica may have waiting for a response. As the leader, it runs at most half as many
+   * calls from other servers at a time, to leave capacity for its own server's requests.
+   */
   readonly maxPending: number
-  /** Runs on the leader. */
+  /** Executes a forwarded request on the leader, and returns the response for its sender. */
   readonly execute: (request: Buffer, id: string) => Promise<Response>
   readonly clock: Clock
 }
@@ -39,12 +48,16 @@ export interface ForwarderDeps<Response> {
  * other, so both go through the table `bazaar_requests`.
  */
 export class Forwarder<Response extends object> {
-  /** Set while this replica leads, and has long been unable to listen. */
+  /**
+   * Describes the problem if this replica leads and has been unable to listen for `maxListenFailureMs`. Otherwise null.
+   */
   failure: string | null = null
   readonly #deps: ForwarderDeps<Response>
   readonly #stopping = new AbortController()
   readonly #senderId = randomUUID().slice(0, senderIdLength)
-  /** The response to each call of this replica, by ID. It's null until it has arrived. */
+  /**
+   * The calls that this replica has forwarded and is waiting for, by ID. The value is null until the response arrives.
+   */
   readonly #pending = new Map<string, string | null>()
   /** On the leader: the calls of other servers that are running. */
   readonly #servedIds = new Set<string>()
@@ -64,7 +77,9 @@ export class Forwarder<Response extends object> {
   }
 
   /**
-   * @throws BazaarError the leader's error, `OVERLOADED`, or `NO_QUORUM`, after which the call may still take effect
+   * Sends a request to the leader, and returns its response.
+   * @throws BazaarError the error that the leader responded with, `OVERLOADED` if too many requests are waiting, or
+   * `NO_QUORUM` if no response came. After `NO_QUORUM`, the request may still take effect.
    */
   async forward(request: Buffer): Promise<Response> {
     if (this.#pending.size >= this.#deps.maxPending) throw createBusyError()
@@ -89,7 +104,8 @@ export class Forwarder<Response extends object> {
 
     while (!signal.aborted) {
       const { leadership } = log
-      // After a failover, the old primary may still respond. So this session reconnects whenever the log's does.
+      // No leader is known after the log's session has ended, which may mean a database failover. Close this session
+      // too, because it could otherwise stay connected to the old primary.
       if (leadership.leader === null) session.close()
       if (!leadership.isLeader) this.#notePoll(null)
       void this.#requestPoll.run()
@@ -99,7 +115,11 @@ export class Forwarder<Response extends object> {
     }
   }
 
-  /** Does what a leader does. Returns whether that worked. `endTrial` frees the connection if this opened it. */
+  /**
+   * Tests whether this follower could serve other servers if it became the leader, by connecting to the database and
+   * listening as a leader does. Returns true if that worked. Call `endTrial` afterward, which closes the connection if
+   * it was opened only for this test.
+   */
   async beginTrial(): Promise<boolean> {
     if (this.#stopping.signal.aborted) return false
 
@@ -124,12 +144,18 @@ export class Forwarder<Response extends object> {
     return `bazaar_${this.#senderId}`
   }
 
-  /** Each term has its own channel, so that notifications don't pile up for a frozen former leader. */
+  /**
+   * The channel on which the leader is notified of requests. Each term has its own, because a frozen former leader
+   * still listens on its channel, and PostgreSQL would have to keep every new notification for it.
+   */
   get #leaderChannel(): string {
     return `bazaar_${this.#deps.session.purpose}_${this.#deps.log.leadership.term}`
   }
 
-  /** Gives up when the leadership changes, because the old leader may have taken the request. */
+  /**
+   * Stores a request for the leader, and waits for the response. If the leadership changes, it fails at once: the old
+   * leader may have taken the request already, and then the new leader would never respond to it.
+   */
   async #exchange(id: string, request: Buffer): Promise<string> {
     const { kind, session, log, clock } = this.#deps
     const { signal } = this.#stopping
@@ -139,7 +165,8 @@ export class Forwarder<Response extends object> {
     const sent = await session.query(kind.send, [id, request, this.#leaderChannel])
     if (sent.length === 0) throw createBusyError()
 
-    // On a slow link, a request and its response both wait behind this server's images. That isn't the leader's time.
+    // The timeout starts only once the request is stored. On a slow connection, the request may first have waited
+    // behind this server's image uploads, and that time shouldn't count against the leader.
     const deadline = clock.now() + forwardTimeoutMs
     const isOver = () => this.#pending.get(id) !== null || log.leadership !== leadership || signal.aborted
     while (!isOver() && clock.now() < deadline) {
@@ -148,7 +175,8 @@ export class Forwarder<Response extends object> {
     }
     if (!isOver()) await this.#responseReader.run()
 
-    // The silence may be that of a primary that a standby has replaced.
+    // If there is still no response, this session may be connected to an old primary that a standby has replaced. Close
+    // it, so that the next request connects to the current primary.
     if (!isOver()) session.close()
 
     const response = this.#pending.get(id)
@@ -179,7 +207,7 @@ export class Forwarder<Response extends object> {
   async #pollRequests(): Promise<void> {
     if (!this.#isServing) return
 
-    // Repeating this reveals a connection that has died silently.
+    // The session usually listens already. Sending `LISTEN` again reveals a connection that has died without an error.
     this.#notePoll(await this.#listen(this.#leaderChannel))
   }
 
@@ -193,7 +221,10 @@ export class Forwarder<Response extends object> {
       : null
   }
 
-  /** Listens to a channel and, as the leader, serves the requests that are waiting. Returns this server's fault. */
+  /**
+   * Listens to a channel and, on the leader, starts serving the requests that are waiting. Returns the error if that
+   * failed in a way that another server might avoid. Otherwise, returns null.
+   */
   async #listen(channel: string): Promise<BazaarError | null> {
     const { kind, session } = this.#deps
     try {
@@ -208,7 +239,10 @@ export class Forwarder<Response extends object> {
     }
   }
 
-  /** A request that finds no room stays in the table until the next poll. */
+  /**
+   * On the leader: takes the request with this ID, executes it, and stores the response. If too many requests are
+   * running already, this one stays in the table, and is tried again when its sender repeats the notification.
+   */
   async #serve(id: string): Promise<void> {
     const { kind, session, execute, maxPending } = this.#deps
     if (!this.#isServing || this.#servedIds.has(id) || this.#servedIds.size >= maxPending / 2) return
@@ -219,7 +253,8 @@ export class Forwarder<Response extends object> {
       if (row === undefined) return
 
       const response = await execute(row[0] as Buffer, id).catch(error => toForwardedError(error).toBody())
-      // The column is text, and the database's encoding may lack some characters of a title.
+      // The response is escaped to ASCII, because it's stored as text, and the database's encoding may lack some of its
+      // characters, such as those in a product's title.
       if (this.#isServing) await session.query(kind.respond, [id, toAsciiJson(response)])
     } catch (error) {
       // Without a response, the sender times out and retries.
@@ -237,6 +272,7 @@ function createBusyError(): BazaarError {
 function toForwardedError(error: unknown): BazaarError {
   if (!(error instanceof BazaarError)) return new BazaarError('INTERNAL', String(error))
 
-  // `NOT_LEADER` names a replica of this server, which the other server would mistake for its own.
+  // A `NOT_LEADER` error names the replica to try instead, such as `order-2`. Every server uses the same names, so the
+  // sender would try its own `order-2`. `NO_QUORUM` just makes it retry.
   return error.reason === 'NOT_LEADER' ? new BazaarError('NO_QUORUM', error.message) : error
 }

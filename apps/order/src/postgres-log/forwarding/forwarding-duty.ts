@@ -2,15 +2,24 @@ import { type Clock, sleep } from '@bazaar/contract'
 import { Impairment, type LeaderDuty } from '../../log/leader-duty.ts'
 import type { Forwarder } from './forwarder.ts'
 
-/** How long a successful trial keeps its connections, and counts. It's enough time to take over. */
+/**
+ * After a successful trial, the duty counts as working for this long, and the trial's connections stay open. That is
+ * enough time for this replica to take over.
+ */
 const trialMs = 3000
 
-/** The pause after a trial, in which the leader can get a connection that the trial had taken. */
+/**
+ * The pause between trials. If the database is short of connections, a trial may have taken one that the leader needs,
+ * and the pause lets the leader get it.
+ */
 const pauseMs = 2000
 
 export type ForwardingChannel = Pick<Forwarder<object>, 'failure' | 'beginTrial' | 'endTrial'>
 
-/** The leader must listen for other servers. A follower tries that first, or it might take over only to fail too. */
+/**
+ * The leader's duty to listen for requests from other servers. Before a follower replaces a leader that can't, it runs
+ * a trial, in which it connects and listens itself. Otherwise, it might take over only to fail in the same way.
+ */
 export class ForwardingDuty implements LeaderDuty {
   readonly impairment = Impairment.noForwarding
   readonly #channels: readonly ForwardingChannel[]
@@ -32,7 +41,7 @@ export class ForwardingDuty implements LeaderDuty {
     return this.#hasPassed
   }
 
-  /** The channels are tried together, because a leader needs a connection for each. */
+  /** Tests all channels at the same time, because a leader needs a database connection for each of them at once. */
   async #runTrial(): Promise<void> {
     this.#isTrying = true
     const results = await Promise.all(this.#channels.map(channel => channel.beginTrial()))

@@ -29,7 +29,9 @@ export async function tryTakeOver(candidate: Candidate, session: PostgresSession
 
   await session.query(statements.tryLeaderLock, [term + forwardingLockOffset])
 
-  // Catching up may have raised a format that this replica keeps, and the format guard goes by the announcement.
+  // A trigger rejects the claim below if this session's name announces an older format than the log has. A replica that
+  // is prepared for a rollback announces the format of its last applied entry, which may have risen while it caught up.
+  // So bring the session's name up to date first.
   await formats.announce(session)
   if (currentTerm > 0) await session.query(statements.evictLeader, [currentTerm])
   const claim = await session.query(statements.claimLeadership, [currentTerm, term, name, hostId], writeTimeoutMs)

@@ -12,7 +12,10 @@ const idlePollIntervalMs = 250
 /** Applies the leader's new entries, and tries to take over if the leader is gone. */
 export class Follower {
   readonly #candidate: Candidate
-  /** A replica restarts when it finds a loss, so once this is false, it stays false. */
+  /**
+   * Whether this server may know of lost orders whose numbers the log hasn't skipped yet. A replica that discovers a
+   * loss restarts, so once this is false, it needn't be checked again.
+   */
   #mayKnowOfLoss = true
 
   constructor(candidate: Candidate) {
@@ -34,7 +37,8 @@ export class Follower {
     const { hostId, lostEntries } = member.options
     const askedAtMs = clock.now()
 
-    // A stand-in's orders wait for this session, so it must notice a dead database as soon as the leader does.
+    // On a stand-in, orders wait behind this query, because they use the same session. The query therefore gets the
+    // leader's short timeout, so that a dead database is noticed just as quickly.
     const leader = await member.readLeaderState(session, writeTimeoutMs)
     const { term, lastIndex, isDisconnected } = leader
     await member.catchUp(session, lastIndex)
@@ -51,7 +55,8 @@ export class Follower {
     }
     if (leaderWatch.shouldTakeOver(leader, askedAtMs, own)) return tryTakeOver(this.#candidate, session, term)
 
-    // Forget a full disk from this replica's time as leader, because a follower makes no write that would clear it.
+    // If the database's disk was full while this replica led, forget that now. Only a successful write would clear the
+    // error otherwise, and a follower doesn't append to the log.
     member.databaseDiskFull = null
 
     const remoteName = isDisconnected ? null : remoteLeaderName

@@ -20,12 +20,16 @@ const peerCheckIntervalMs = 500
 /** How often the leader checks whether the database's full disk has free space again. */
 const diskFullRetryMs = 500
 
-/** Node's timers may fire a little early, which would cost a second wakeup. */
+/**
+ * Added to the leader's pause. Node's timers may fire slightly early, and the leader would then find nothing due yet,
+ * and have to wake up again.
+ */
 const timerSlackMs = 2
 
 /**
- * Appends to the log. Its writes fail as soon as another replica has begun a later term. After a failed write, nobody
- * knows whether the lines were committed, so the leader steps down, and reads the log in a new session.
+ * The leader's role: appends to the log, and sends heartbeats. Its writes fail as soon as another replica has begun a
+ * later term. After a failed write, the leader can't know whether the lines were committed. So it steps down, and finds
+ * out by reading the log in a new session.
  */
 export class Leader {
   readonly #member: Member
@@ -34,19 +38,25 @@ export class Leader {
   /** When this replica sent its last successful write as the leader. */
   #confirmedAtMs = Number.NEGATIVE_INFINITY
   #lastPeerCheckAtMs = Number.NEGATIVE_INFINITY
-  /** Why this session has asked the other replicas to take over. */
+  /** The impairment that this leader currently announces, to ask a replica on another server to take over. */
   #announcedImpairment: Impairment = Impairment.none
 
   constructor(member: Member) {
     this.#member = member
   }
 
-  /** True only after a recent successful write: while this process was frozen, another replica may have taken over. */
+  /**
+   * Whether this replica leads, and has proved it with a recent write. Without such a write, the process may have been
+   * frozen for so long that another replica has taken over.
+   */
   get isConfirmed(): boolean {
     return this.#member.leadership.isLeader && clock.now() - this.#confirmedAtMs < leaderLeaseMs
   }
 
-  /** Appends the empty entry that starts a term, plus any entries that skip lost orders. Returns false to retry. */
+  /**
+   * Makes this replica the leader by appending the empty entry that starts its term. If the database has lost orders,
+   * it also appends the entries that skip their numbers. Returns false if nothing was stored, so the caller must retry.
+   */
   async tryBeginTerm(session: PostgresSession, term: number): Promise<boolean> {
     const member = this.#member
     const payloads = [null, ...(await member.options.lostEntries.getRecoveryPayloads())]
@@ -88,7 +98,8 @@ export class Leader {
     try {
       member.applyOwnEntries(entries)
     } catch (error) {
-      // The entries are committed. A leader that went on without them would issue their order numbers again.
+      // The entries are committed, but this replica couldn't apply them. It must exit, because it would otherwise issue
+      // their order numbers a second time.
       member.options.onFatalError(error as Error)
       throw error
     }
@@ -147,7 +158,10 @@ export class Leader {
     return this.#member.createNotLeaderError()
   }
 
-  /** On any error but a full disk the leader steps down, because the write's outcome is unknown. */
+  /**
+   * Runs one of the leader's writes, and returns how many rows it changed. If the database's disk is full, nothing was
+   * written, so this replica stays the leader. After any other error, the outcome is unknown, so it steps down.
+   */
   async #write(session: PostgresSession, send: () => Promise<number>): Promise<number> {
     const sentAtMs = clock.now()
     try {
@@ -165,7 +179,10 @@ export class Leader {
     }
   }
 
-  /** Returns the number of entries stored, which is 0 if a later term has begun or the log has moved on. */
+  /**
+   * Returns the number of entries stored. It's 0 if a later term has begun, or if the first entry's index doesn't
+   * directly follow the last one in the database.
+   */
   async #append(session: PostgresSession, term: number, entries: readonly Entry[]): Promise<number> {
     // The database stores each line without its trailing newline.
     const lines = entries.map(({ bytes, start, end }) => (bytes as Buffer).toString('latin1', start, end - 1))
@@ -202,7 +219,10 @@ export class Leader {
     })
   }
 
-  /** The leader stays until another replica takes over, so that it does what it can if no server is better off. */
+  /**
+   * Tells the other replicas about this server's worst impairment, by holding the advisory lock that stands for it. The
+   * leader doesn't step down here. If no other server can do better, it's best that it keeps doing what it still can.
+   */
   async #announceImpairment(session: PostgresSession): Promise<void> {
     const { localDiskFullSinceMs, duties, leadership, options } = this.#member
     const isDiskFull = clock.now() - (localDiskFullSinceMs ?? clock.now()) >= maxDiskFullLeaderMs
@@ -212,7 +232,7 @@ export class Leader {
 
     const getLock = (level: Impairment): number[] => [getImpairmentLockOffset(level) - leadership.term]
     const failures = failedDuties.map(({ failure }) => failure).join('; ')
-    // A follower's poll may have the lock for a moment. The next round tries again.
+    // Followers test this lock by taking it for a moment, so the attempt can fail. The next poll then tries again.
     if (impairment !== Impairment.none && !(await session.queryValue(statements.tryLeaderLock, getLock(impairment))))
       return
     if (this.#announcedImpairment !== Impairment.none) {

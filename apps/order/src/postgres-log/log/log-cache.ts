@@ -22,14 +22,20 @@ const peerPollIntervalMs = 10
 /** This many characters at the end of a log line include its checksum. */
 const lineEndingLength = 24
 
-/** Opens and replays the local cache of the database's log, which is five times as fast as reading the database. */
+/**
+ * Opens the local file that caches the database's log, and replays it into `stateMachine`. That is five times as fast
+ * as reading the log from the database.
+ */
 export async function openLogCache(path: string, stateMachine: StateMachine): Promise<LogFile> {
   const cache = new LogFile(await openDiskFile(path, UnsyncedFile))
   await cache.recover(0, line => stateMachine.apply(line))
   return cache
 }
 
-/** Identifies the cache's last entry, without the cost of sending all of it. */
+/**
+ * Returns the end of the cache's last line, which has its checksum. Queries send this instead of the whole line, to
+ * check that the database has the same entry.
+ */
 export function getLastLineEnding(cache: LogFile): string {
   if (cache.lastIndex === 0) return ''
   return cache.read(cache.lastIndex, cache.lastIndex).subarray(-lineEndingLength, -1).toString('latin1')

@@ -18,14 +18,18 @@ import type { SessionFormats } from './session-formats.ts'
 export const databasePollIntervalMs = 25
 
 /**
- * The timeout for a leader's write. When it expires, the leader steps down, because another replica may soon take over.
+ * The timeout for a leader's write. It's shorter than `leaderLeaseMs`, after which another replica may take over. When
+ * it expires, the leader steps down.
  */
 export const writeTimeoutMs = 1500
 
 /** A replica that is catching up fetches at most this many lines at a time, which bounds its memory use. */
 const maxLinesPerQuery = 8192
 
-/** How long one such fetch may take. If the database has died, an order that waits for it still has time to retry. */
+/**
+ * The timeout for one fetch of log lines. An order may be waiting behind the fetch, so the timeout is short enough that
+ * the order can still be retried if the database has died.
+ */
 const readTimeoutMs = 4000
 
 export interface MemberOptions {
@@ -44,13 +48,22 @@ export interface MemberOptions {
   readonly onFatalError: (error: Error) => void
 }
 
-/** What a replica has in every role: its cache of the log, its database session, and the leader that it knows of. */
+/**
+ * The state that a replica's roles (leader, follower, candidate, and stand-in) share: its cache of the log, its
+ * database session, and the leader that it knows of.
+ */
 export class Member {
   readonly options: MemberOptions
   readonly sessions: PostgresSessionManager
-  /** Keeps a follower's polls and barriers apart, because both append to the cache. */
+  /**
+   * Runs tasks one at a time. A follower's poll and a stand-in's catch-up both append to the cache, so they must not
+   * overlap.
+   */
   readonly inTurn = createSerialQueue()
-  /** Is notified when the leadership changes. Those who wait for that and for more may notify it too. */
+  /**
+   * Is notified when the leadership changes. Code that waits for either a new leader or an event of its own, such as a
+   * forwarded response, notifies it of that event too. So a wakeup doesn't always mean a new leader.
+   */
   readonly changes = new Notifier(clock)
   readonly duties: LeaderDuty[] = []
   onCommitted: (lines: LineCursor) => void = () => {}
@@ -64,7 +77,9 @@ export class Member {
   localDiskFullSinceMs: number | null = null
   /** Set while the database's disk is full. */
   databaseDiskFull: { readonly message: string; readonly failedAtMs: number } | null = null
-  /** The OID of the log's table, as the current session first read it. */
+  /**
+   * The OID that the log's table had at this session's first poll. If it changes, the table was replaced by a restore.
+   */
   logTableId: unknown = null
 
   constructor(options: MemberOptions, sessions: PostgresSessionManager) {
@@ -92,7 +107,10 @@ export class Member {
     return new BazaarError('NOT_LEADER', `${this.options.name} is not the leader`, isLeader ? null : leader)
   }
 
-  /** Ends a session whose tables were emptied or restored under it. The next session finds out what is left. */
+  /**
+   * Reads what the database knows about the leader. If the tables were emptied or restored during this session, it ends
+   * the session and throws. The next session then checks which entries the database has lost.
+   */
   async readLeaderState(session: PostgresSession, timeoutMs?: number): Promise<LeaderState> {
     const { cache } = this.options
     const { rows } = await session.query(
@@ -128,7 +146,8 @@ export class Member {
       const { rows } = await session.query(statements.selectLines, values, readTimeoutMs)
       const lines = Buffer.from(`${rows[0]?.[0] ?? ''}`, 'latin1')
       if (lines.length === 0) {
-        // This session may still be on a primary that a standby has replaced, or the tables were restored.
+        // The database lacks entries that it had before. Either this session is still connected to a primary that a
+        // standby has replaced, or the tables were restored. Reconnecting handles both cases.
         throw endSession(session, new Error(`the database doesn't have entry ${this.appliedIndex + 1}`))
       }
 

@@ -52,8 +52,8 @@ export function openPostgresLog(options: ReplicatedLogOptions): LogOpener<Postgr
       await fetchMissingEntries(session, { cache, stateMachine, hostId, peerCachePaths })
       await views.ensureViews(session)
 
-      // Opening a second session also detects a connection pooler that shares sessions, which the shop can't use:
-      // the call throws if it gets the first session's server connection again.
+      // The index is built in a second session. Opening it while the first is still open also detects a connection
+      // pooler that shares sessions, which the shop can't use: the call throws if it gets the same connection again.
       const indexSession = await openSession().finally(() => session.end(new Error('done')))
       void indexBuilder.attempt(indexSession)
     } catch (error) {

@@ -104,7 +104,7 @@ export class PostgresLog implements ReplicatedLog {
     return this.#member.appliedIndex
   }
 
-  /** A follower catches up before it reports a leader. */
+  /** Equals `appliedIndex`, because a follower applies all the entries that it learns of before it reports a leader. */
   get knownCommitIndex(): number {
     return this.appliedIndex
   }
@@ -153,7 +153,7 @@ export class PostgresLog implements ReplicatedLog {
     this.#member.logTableId = null
     await this.#checkForDataLoss(session)
 
-    // The same URL may now lead to a database that was loaded from a dump.
+    // Read this for every session, because the database at this URL may have been replaced by one loaded from a dump.
     if (session.isOpen) this.databaseLocation = await readDatabaseLocation(session)
   }
 
@@ -164,7 +164,8 @@ export class PostgresLog implements ReplicatedLog {
     const role = this.leadership.isLeader ? this.#leader : this.#follower
     await role.poll(session)
 
-    // The poll has ended the session if a restore is running, which a view or an index of ours would break.
+    // If a restore is running, the poll above has noticed it and ended the session. Don't create a view or an index
+    // then, because the restore would fail when it tries to create the same one.
     if (session.isOpen) await this.#options.views.ensureViews(session)
     if (session.isOpen) await this.#options.indexBuilder.retryIfMissing(session)
   }

@@ -3,10 +3,15 @@ import type { PostgresSession } from '../database/session.ts'
 import { parseApplicationName, replicaNamePrefix, type SessionName } from '../sql/session-name.ts'
 import { anySqlState, lockClass } from '../sql/statements.ts'
 
-/** The list is read on the log's session, so it's read at most this often. */
+/**
+ * How long a list of servers is reused. Its query shares a session with the log, so frequent reads would delay orders.
+ */
 const maxListAgeMs = 1000
 
-/** Each replica shares a lock of this class with the others on its server. That tells shops and servers apart. */
+/**
+ * SQL for the first key of the "server lock," a shared advisory lock that every replica holds. This key identifies the
+ * shop, and the second key is a hash of the host ID. So sessions with the same lock belong to the same shop and server.
+ */
 const serverLockClass = `('bazaar_log'::regclass::oid::bigint % 2147483647)::int`
 
 const takeServerLock = {
@@ -15,8 +20,16 @@ const takeServerLock = {
 }
 
 /**
- * Reads each replica's session name, its server's lock, that of the leader's server, whether it leads, whether it's
- * this session, whether its user seems to be this shop's, and its address. A session that builds an index is left out.
+ * Reads one row for each replica's session, with these columns:
+ * - The session's name.
+ * - The ID of its server, from its server lock. Null for an older release, which takes no such lock.
+ * - The ID of the leader's server.
+ * - Whether the session is the leader's.
+ * - Whether it's the session that runs this query.
+ * - Whether its database user seems to belong to this shop.
+ * - Its IP address.
+ *
+ * A replica's extra session for building an index is left out.
  */
 const selectReplicas = {
   name: 'replicas',
@@ -42,7 +55,7 @@ interface ReplicaSession extends SessionName {
   readonly isOwn: boolean
 }
 
-/** Makes a replica's session appear in the list. */
+/** Takes the server lock, which lets `ServerList` see which shop and server this session belongs to. */
 export async function joinServerList(session: PostgresSession, hostId: string): Promise<void> {
   await session.query(takeServerLock, [hostId])
 }
@@ -54,7 +67,8 @@ export class ServerList {
   read(session: PostgresSession): Promise<ConnectedServer[]> {
     if (this.#last?.session === session && clock.now() - this.#last.atMs < maxListAgeMs) return this.#last.servers
 
-    // Until the query has ended, callers share it, so that they can't queue up in front of orders.
+    // While the query runs, all callers share its result. Otherwise, their queries could pile up on the log's session,
+    // and delay orders.
     const pending = { session, atMs: Number.POSITIVE_INFINITY, servers: readServers(session) }
     const noteEnd = (): void => {
       pending.atMs = clock.now()
@@ -72,20 +86,28 @@ async function readServers(session: PostgresSession): Promise<ConnectedServer[]>
       const parsed = parseApplicationName(String(name))
       const serverId = (isLeader ? leaderServerId : lockId) as string | null
 
-      // An older release takes no lock unless it leads, so only its user tells which shop it belongs to.
+      // A session without a server ID is either from another shop in this database, or from a follower of an older
+      // release, which takes no server lock. Such a follower is listed if its database user belongs to this shop.
       if (parsed === null || (serverId === null && !(parsed.version === null && isShopUser))) return []
       return [{ ...parsed, serverId, address, isLeader: isLeader === true, isOwn: isOwn === true }]
     },
   )
 
-  // One server's replicas share an address, though behind a pooler, so do all servers.
+  // Group the replicas by IP address first, keeping those with the same server ID together. Behind a connection pooler,
+  // all servers have the same address, so `groupByServer` then splits each group further.
   const getAddress = (replica: ReplicaSession) =>
     (replicas.find(({ serverId }) => serverId !== null && serverId === replica.serverId) ?? replica).address
   const servers = [...Map.groupBy(replicas, getAddress).values()].flatMap(groupByServer).map(toServer)
   return servers.sort((a, b) => Number(a.host === null) - Number(b.host === null) || compareNames(a.host, b.host))
 }
 
-/** An older release's replica may be on a server that is being upgraded. No server has a replica's number twice. */
+/**
+ * Splits the replicas that have one IP address into servers.
+ *
+ * Followers of an older release have no server ID, so their server has to be guessed. A server never has two replicas
+ * with the same number, so each such follower joins a server that lacks its number, or else a new one. It prefers a
+ * server with other replicas of an older release, but a server in the middle of an upgrade may have both releases.
+ */
 function groupByServer(replicas: readonly ReplicaSession[]): ReplicaSession[][] {
   const groups = Map.groupBy(replicas, ({ serverId }) => serverId)
   const unplaced = groups.get(null) ?? []
@@ -107,7 +129,7 @@ function groupByServer(replicas: readonly ReplicaSession[]): ReplicaSession[][] 
   return servers.filter(server => server.length > 0)
 }
 
-/** While a server upgrades its replicas one by one, it still counts as its oldest version. */
+/** Summarizes one server's replicas. During an upgrade their versions differ, and the oldest is reported. */
 function toServer(replicas: readonly ReplicaSession[]): ConnectedServer {
   return {
     host: replicas.find(({ host }) => host !== null)?.host ?? null,

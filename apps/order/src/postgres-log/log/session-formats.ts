@@ -4,13 +4,22 @@ import type { PostgresSession } from '../database/session.ts'
 import { formatApplicationName } from '../sql/session-name.ts'
 import { statements } from '../sql/statements.ts'
 
-/** How long a leader relies on the formats that it has read. After that time, it can't have missed an announcement. */
+/**
+ * How long a leader relies on the formats that it has read from the replicas' session names. So once a replica's
+ * announcement is this old, no leader can still be acting on an earlier one.
+ */
 export const formatLeaseMs = 3000
 
-/** How long a replica that held back the format still does so after it disconnects, as it does during a rollback. */
+/**
+ * If the replica with the oldest format disconnects, the leader still counts its format for this long. The replica may
+ * only be restarting, as during a rollback, and must be able to read the log when it comes back.
+ */
 export const restartGraceMs = 30_000
 
-/** Replicas announce their log format in the name of their database session, where the leader reads it. */
+/**
+ * Tracks which log format all replicas can read. Each replica announces the newest format that it reads in the name of
+ * its database session, and the leader reads those names.
+ */
 export class SessionFormats {
   readonly #name: string
   readonly #clock: Clock
@@ -31,7 +40,8 @@ export class SessionFormats {
   }
 
   get assumed(): AssumedFormats {
-    // A replica that can't connect mustn't prevent the rollback that repairs it.
+    // A rollback waits until this value drops. Without a session, report the format that this replica would announce,
+    // so that a release that can't connect to the database can still be rolled back.
     if (!this.#announced?.session.isOpen) return { [this.#name]: this.#getAnnouncedFormat() }
 
     const { format, atMs } = this.#announced

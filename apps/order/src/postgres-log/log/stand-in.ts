@@ -5,7 +5,10 @@ import { statements } from '../sql/statements.ts'
 import type { LeaderWatch } from './leader-watch.ts'
 import { type Member, writeTimeoutMs } from './member.ts'
 
-/** A follower whose leader is on another server. It catches up on demand, so that it can respond in its place. */
+/**
+ * The role of a follower whose leader is on another server. It reads the latest entries from the database on demand, so
+ * that it can answer its own server's queries in the leader's place.
+ */
 export class StandIn {
   readonly #member: Member
   readonly #leaderWatch: LeaderWatch
@@ -16,17 +19,19 @@ export class StandIn {
     this.#leaderWatch = leaderWatch
   }
 
-  /** False behind a leader of an older release. */
+  /** Whether the leader accepts forwarded commands. False if it runs an older release. */
   get canForwardCommands(): boolean {
     return this.#leaderWatch.takesCommands(this.#member.leadership.term)
   }
 
-  /** Applies every entry that was confirmed before the call. Concurrent calls share one query. */
+  /**
+   * Applies every entry that was committed before the call, so that a read isn't stale. Concurrent calls share a query.
+   */
   readBarrier(): Promise<void> {
     return this.#barrier.run()
   }
 
-  /** Applies the log up to an entry that the leader has confirmed. */
+  /** Applies the log up to `index`. The leader must already have reported that entry as committed. */
   async catchUpTo(index: number): Promise<void> {
     if (this.#member.appliedIndex < index) await this.#catchUp(async () => index)
   }

@@ -20,7 +20,7 @@ import { statements } from '../sql/statements.ts'
  */
 const highWaterMarksFileName = 'lost.json'
 
-/** That file also lists this many of the replica's latest losses. */
+/** `lost.json` also lists the losses that the replica has noticed. It keeps this many of the latest. */
 const maxListedLosses = 100
 
 /** A file of lost entries. `at` is when the loss was noticed, in ms since 1970. */
@@ -51,7 +51,8 @@ export class LostEntryTracker {
   async quarantine(session: PostgresSession, cache: LogFile): Promise<string> {
     const { lastIndex } = cache
     const firstLostIndex = await findFirstLostIndex(session, cache)
-    // The log may have been emptied since this session began.
+    // If every entry is missing, the tables may have been emptied for a restore since this session began. The check
+    // then throws, so that this replica keeps its cache and waits for the restore.
     if (firstLostIndex === 1) await checkShopPresence(session, { mayBeNew: false })
 
     const timestamp = new Date().toISOString().replaceAll(':', '')
@@ -67,8 +68,9 @@ export class LostEntryTracker {
 
     await syncDirectory(this.#directory)
 
-    // Event IDs must jump even if another server has long written past the lost ones, because only the jump makes
-    // frontends drop what they have cached. So all IDs up to the jump count as issued.
+    // Frontends may have cached data from the lost entries, and they drop it only when event IDs jump ahead. Another
+    // server may already have issued IDs beyond the lost ones, and then no jump would seem necessary. To force one,
+    // record every ID below the next jump's target as issued.
     const { end } = this.#stateMachine
     const marks = await this.#readHighWaterMarks({ ...end, position: nextPositionAfterDataLoss(end.position) - 1 })
     const { losses: earlierLosses = [] } = await readLossState(this.#directory)
@@ -87,7 +89,7 @@ export class LostEntryTracker {
     const all: SavedLoss[] = []
     for (const directory of this.#replicaDirectories) {
       const { losses = [] } = await readLossState(directory)
-      // The data directory may have moved.
+      // The data directory may have moved since the path was saved, so use only the file's name from it.
       all.push(...losses.map(loss => ({ ...loss, path: join(directory, basename(loss.path)) })))
     }
 
@@ -95,8 +97,8 @@ export class LostEntryTracker {
   }
 
   /**
-   * Returns log entries that move the order counter past the orders that the database has lost. Empty if none were
-   * lost.
+   * Returns the log entries that make order numbers and event IDs jump past those that the database has lost. Returns
+   * none if nothing was lost, or if the log has jumped already.
    */
   async getRecoveryPayloads(): Promise<string[]> {
     const { end } = this.#stateMachine

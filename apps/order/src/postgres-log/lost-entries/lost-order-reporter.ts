@@ -17,10 +17,10 @@ import type { RecordHost } from '../../records/record-writer.ts'
 import type { LostEntryTracker, SavedLoss } from './lost-entries.ts'
 import { addLostOrders, describeLostOrders, isBack, type LostOrders, markAsCleared } from './lost-orders.ts'
 
-/** The pause between attempts to report a loss, and between checks for orders that are back. */
+/** The pause between rounds. Each round reports new losses, and checks whether lost orders have been placed again. */
 const reportIntervalMs = 1000
 
-/** The alert names this many files, the newest ones. */
+/** The alert lists at most this many files of lost entries, and keeps the newest. */
 const maxNamedFiles = 10
 
 interface ReporterDeps extends Pick<RecordHost, 'log' | 'ledger'>, Pick<RecordStorage, 'bodies' | 'writer'> {
@@ -29,8 +29,9 @@ interface ReporterDeps extends Pick<RecordHost, 'log' | 'ledger'>, Pick<RecordSt
 }
 
 /**
- * Keeps the record behind the alert `orders-lost`, which outlasts every server. Each server adds the orders that it
- * has saved, and the leader removes those that come back.
+ * Maintains the record from which the alert `orders-lost` is built. A record is stored in the database, so the alert
+ * remains even if the server that noticed the loss is replaced. Each server adds the orders from its own files of lost
+ * entries, and the leader removes an order once it has been placed again.
  */
 export class LostOrderReporter {
   readonly #deps: ReporterDeps
@@ -57,7 +58,8 @@ export class LostOrderReporter {
 
   async update(): Promise<void> {
     const { log, lostEntries } = this.#deps
-    // A leader on this server reports for its followers, which can't write.
+    // Only the leader and stand-ins can write records. If the leader is on this server, it reports the losses of the
+    // server's other replicas too.
     if (log.leadership.isLeader) await this.#removeReturnedOrders()
     else if (!hasRemoteLeader(log.leadership)) return
 
@@ -67,7 +69,11 @@ export class LostOrderReporter {
     }
   }
 
-  /** The receipt is in the log rather than on this disk, so that a report is repeated if the database loses it too. */
+  /**
+   * Adds one loss's orders to the alert, and writes a receipt, which is a record that marks the loss as reported. The
+   * receipt is in the log instead of on this server's disk. If the database later loses the report, it loses the
+   * receipt too, and the loss is reported again.
+   */
   async #report({ id, path, at }: SavedLoss): Promise<void> {
     const { ledger } = this.#deps
     const receipt = { path: recordPaths.reportedLosses + id, value: String(at) }
@@ -78,7 +84,8 @@ export class LostOrderReporter {
     const known = summary === null ? markAsCleared(stored) : stored
     const merged = await addLostOrders(known, path, ledger)
     if (JSON.stringify(merged) === JSON.stringify(known)) {
-      // A receipt alone isn't worth a log format that would prevent a rollback.
+      // This loss adds no orders, so only the receipt is left to write. Skip that if the log's format doesn't have
+      // records yet, because writing one would upgrade the format and prevent a rollback.
       if (ledger.format >= logFormats.records) await this.#write([receipt])
       return
     }
@@ -120,7 +127,7 @@ export class LostOrderReporter {
   }
 }
 
-/** Deletes the record if no order is missing anymore. */
+/** Builds the write that updates the alert's record, or that deletes the record if no order is missing anymore. */
 function toWrite(ifVersion: number, summary: LostOrdersSummary, lost: LostOrders): RecordWrite {
   const target = { path: recordPaths.lostOrders, ifVersion }
   if (summary.numbers === '') return target

@@ -4,10 +4,13 @@ import { getOriginalNumber } from '@bazaar/contract/log/original-numbers'
 import { listOrders } from '../../domain/queries/order-list.ts'
 import type { Ledger } from '../../domain/state/ledger.ts'
 
-/** How many lost orders are watched for their return. Even with the longest keys, they fit a record's body. */
+/**
+ * The most lost orders that are tracked individually, to notice when they're placed again. This many fit in a record's
+ * body even if all have the longest possible idempotency key.
+ */
 const maxWatchedOrders = 2000
 
-/** Up to this many numbers are named one by one. More are named as at most this many ranges. */
+/** The alert lists up to this many order numbers individually. If there are more, it lists up to this many ranges. */
 const maxNamedNumbers = 50
 
 type NumberRange = [first: number, last: number]
@@ -20,9 +23,12 @@ interface LostOrder {
 /** The body of the record `recordPaths.lostOrders`. */
 export interface LostOrders {
   readonly orders: readonly LostOrder[]
-  /** Spans the orders beyond `maxWatchedOrders`. */
+  /** If more than `maxWatchedOrders` were lost, the lowest and highest number of the orders that aren't in `orders`. */
   readonly overflow?: NumberRange | undefined
-  /** The latest orders of the alerts that the owner has cleared. They aren't reported again. */
+  /**
+   * The orders from alerts that the owner has cleared, kept so that they aren't reported again. Only the latest are
+   * kept.
+   */
   readonly cleared?: readonly LostOrder[]
 }
 
@@ -30,7 +36,10 @@ export function markAsCleared({ orders, cleared = [] }: LostOrders): LostOrders 
   return { orders: [], cleared: [...cleared, ...orders].slice(-maxWatchedOrders) }
 }
 
-/** Adds the orders that were created in a file of lost entries, unless they are known already or are back. */
+/**
+ * Reads the file of lost entries at `path`, and returns `known` with the orders added that those entries created. It
+ * skips the orders that are already listed or cleared, and those that have been placed again.
+ */
 export async function addLostOrders(known: LostOrders, path: string, ledger: Ledger): Promise<LostOrders> {
   const getId = ({ number, key }: LostOrder): string => `${number} ${key}`
   const knownIds = new Set([...known.orders, ...(known.cleared ?? [])].map(getId))
@@ -56,7 +65,10 @@ export async function addLostOrders(known: LostOrders, path: string, ledger: Led
   return { ...known, orders, overflow }
 }
 
-/** Whether a client has sent the order again, or it was rebuilt from Stripe. */
+/**
+ * Whether a lost order exists again. Either its client has retried it with the same idempotency key, or the online
+ * store has rebuilt it from its Stripe payment.
+ */
 export function isBack({ number, key }: LostOrder, ledger: Ledger): boolean {
   if (ledger.findOrderByKey(key) !== null) return true
   if (!isStoreOrder({ key })) return false

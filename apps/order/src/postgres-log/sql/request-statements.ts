@@ -1,21 +1,33 @@
 import type { PreparedStatement } from './statements.ts'
 
-/** How long a server waits for the leader. It is shorter than the frontend's timeout for a silent connection. */
+/**
+ * How long a stand-in waits for the leader's response to a forwarded request. It's shorter than the frontend's timeout
+ * for a silent connection, so the frontend gets an error before it gives up on the stand-in.
+ */
 export const forwardTimeoutMs = 4000
 
-/** The leader deletes rows of this age, whose senders have given up or crashed. */
+/**
+ * The leader deletes requests and responses that are older than this, because their senders have given up or crashed.
+ */
 const maxRequestAgeMs = 2 * forwardTimeoutMs
 
-/** The most record writes that wait in `bazaar_requests`, from all servers together. Each may hold an image. */
+/**
+ * The most record writes that may wait in `bazaar_requests`, from all servers together. The limit is low, because each
+ * write may contain an image.
+ */
 const maxStoredRecordWrites = 64
 
-/** A request's ID starts with this many characters that name its sender's channel. */
+/**
+ * A request's ID starts with this many characters that identify its sender. The leader derives from them the channel on
+ * which to notify the sender of the response.
+ */
 export const senderIdLength = 8
 
 /**
- * The statements for `bazaar_requests` that all kinds of requests share.
- * - Any database user may listen and notify, so a notification carries only an ID.
- * - The table is unlogged, so nothing here holds NOTIFY's global lock while waiting for a disk or a standby.
+ * The statements for `bazaar_requests` that forwarded commands and forwarded record writes have in common.
+ * - Any database user can listen to notifications and send them, so a notification carries only a request's ID.
+ * - A transaction that sends a notification holds a global lock while it commits. The table is unlogged, so these
+ *   commits don't wait for a disk or a standby while they hold that lock.
  */
 export const requestStatements = {
   notifyAgain: {
@@ -29,13 +41,16 @@ export const requestStatements = {
   },
 } satisfies Record<string, PreparedStatement>
 
-/** What differs between the kinds of requests. */
+/** The statements and the limit for one kind of forwarded request: either commands or record writes. */
 export interface RequestKind {
-  /** Larger requests go one at a time. On a slow link, each response would otherwise wait behind all of them. */
+  /**
+   * Requests of more than this many bytes are sent one at a time. If several were queued on a slow connection, the
+   * query for the first one's response would have to wait until all of them were sent.
+   */
   readonly maxConcurrentBytes: number
   /** Stores request `$2` with ID `$1`, and notifies channel `$3`. Returns no row if too many are waiting. */
   readonly send: PreparedStatement
-  /** Returns the request with ID `$1`, at most once, and only while its sender waits. */
+  /** Returns the request with ID `$1`. Returns no row if the request was taken before, or its sender has timed out. */
   readonly take: PreparedStatement
   /** Stores response `$2` to the request with ID `$1`, and notifies its sender. */
   readonly respond: PreparedStatement
@@ -43,14 +58,19 @@ export interface RequestKind {
   readonly list?: PreparedStatement
 }
 
-/** Commands have no line feed, which tells them from a record write that the leader has taken. */
+/**
+ * SQL for the length of a request's first line, or 0 if the request has no line feed. A record write always has a line
+ * feed, and a batch of commands never does, so this also tells the two kinds apart.
+ */
 const firstLineLength = `position(decode('0a', 'hex') IN request)`
 const notifySender = `pg_notify('bazaar_' || left(id::text, ${senderIdLength}), id::text)`
 const isRecent = `created_at > now() - interval '${forwardTimeoutMs} ms'`
 
 /**
- * Commands are stored with `is_taken`, because an older leader takes every other row for a record write. They're only
- * ever found by ID, so dead rows don't slow them down.
+ * Forwarded batches of commands. They're inserted with `is_taken` already set, because a leader of an older release
+ * would mistake any row without it for a record write.
+ *
+ * These statements find rows only by ID, so they stay fast even if many deleted rows are waiting for VACUUM.
  */
 export const commandRequests: RequestKind = {
   maxConcurrentBytes: Number.POSITIVE_INFINITY,
@@ -73,7 +93,10 @@ RETURNING ${notifySender}`,
   },
 }
 
-/** The leader reads only a record write's first line. The bodies after it stay in the row until they're copied. */
+/**
+ * Forwarded record writes. A request's first line describes the write, and the bodies follow it. The leader reads only
+ * that line, and has the database copy the bodies to `bazaar_bodies`, so an image crosses the network only once.
+ */
 export const recordRequests: RequestKind = {
   maxConcurrentBytes: 64 * 1024,
 
@@ -96,7 +119,10 @@ RETURNING substring(request FOR ${firstLineLength})`,
 RETURNING ${notifySender}`,
   },
 
-  /** Older releases send no notifications. This also deletes the abandoned rows of both kinds. */
+  /**
+   * Lists the waiting record writes, because a server with an older release doesn't notify the leader of them. It also
+   * deletes the expired rows of both commands and record writes.
+   */
   list: {
     name: 'list requests',
     text: `WITH abandoned AS (DELETE FROM bazaar_requests WHERE created_at < now() - interval '${maxRequestAgeMs} ms')

@@ -45,8 +45,8 @@ const rawField = (name: string): string => `nullif(split_part(split_part(line, '
 const stringField = (name: string): string => `(trim('"' FROM ${rawField(name)}) COLLATE "default")`
 
 /**
- * SQL for an order's creation time in ms. The search includes the timestamp's first digit, 1, so that it cannot match
- * a client's own field such as `"created":"today"`.
+ * SQL for an order's creation time in ms. It searches for `"created":1`, which includes the timestamp's first digit, so
+ * that it doesn't match a client's own field such as `"created":"today"`. That digit is then put back in front.
  */
 const createdMs = `('1' || nullif(split_part(split_part(line, '"created":1', 2), ',', 1), ''))`
 
@@ -102,7 +102,8 @@ FROM (
 ) AS new`
 
 /**
- * SQL that updates `bazaar_stock` with log entries `$1 + 1` through `$2`. Does nothing if another replica was faster.
+ * SQL that updates `bazaar_stock` with log entries `$1 + 1` through `$2`. Does nothing if the table is no longer at
+ * entry `$1`, because another replica has updated it first.
  */
 export const updateStockSql = `WITH counting AS (UPDATE bazaar_counted SET index = $2 WHERE index = $1 RETURNING index)
 INSERT INTO bazaar_stock ${selectChangedStock('$1::bigint', '$2::bigint')} LEFT JOIN bazaar_stock AS known USING (name)
@@ -154,7 +155,13 @@ const refunded = `coalesce((${lineJson} ->> 'refunded')::numeric, 0)`
 const refundedWith = (method: string): string =>
   `coalesce((${lineJson} -> 'refundsByMethod' ->> '${method}')::numeric, 0)`
 
-/** SQL for the part of an order's refunds that has this purpose, as `sumRefundsByPurpose` calculates it. */
+/**
+ * SQL for how much of an order's refunds had this purpose, such as `shipping`. It must agree with
+ * `sumRefundsByPurpose`.
+ *
+ * Each element of `refundPurposes` labels a range of the refunded total. If the range from 10 to 15 is for shipping and
+ * 12 has been refunded, the result for shipping is 2.
+ */
 const refundedFor = (purpose: string): string => `(
     SELECT coalesce(sum(greatest(0, least("to", ${refunded}) - "from")), 0)
     FROM json_to_recordset(${lineJson} -> 'refundPurposes') AS part (purpose text, "from" numeric, "to" numeric)

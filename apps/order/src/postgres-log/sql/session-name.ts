@@ -1,6 +1,9 @@
 /**
- * The `application_name` of a replica's log session, such as `bazaar order-1 1.4.0 web-2 reads format 9`. Older
- * releases have no version and host name there, and recognize a name by its two ends.
+ * Builds and parses the `application_name` of a replica's database session. It has the replica's name, its version, its
+ * host name, and the newest log format that it can read: `bazaar order-1 1.4.0 web-2 reads format 9`.
+ *
+ * Older releases write no version or host name. They look only at the start and the end of a name, so those two parts
+ * must not change.
  */
 import { hostname } from 'node:os'
 import { newestFormat } from '@bazaar/client/log-entry'
@@ -9,10 +12,13 @@ import { bazaarVersion } from '@bazaar/contract'
 export const replicaNamePrefix = 'bazaar order-'
 export const formatMarker = ' reads format '
 
-/** PostgreSQL cuts off a longer name, which would lose the format. */
+/** PostgreSQL truncates an `application_name` that is longer than this, which would cut off the format at its end. */
 const maxNameBytes = 63
 
-/** Generated host names, such as those of pods, differ at their end. */
+/**
+ * When a host name is shortened, this many characters at its end are kept. Generated host names, such as those of
+ * Kubernetes pods, often differ only there.
+ */
 const keptHostEndLength = 10
 
 const namePattern = new RegExp(`${replicaNamePrefix}(\\d+)(?: (\\S+) (\\S+))?(?:${formatMarker}\\d+)?$`)
@@ -27,7 +33,8 @@ export interface SessionName {
 /** `format` tells the leader the newest log format that the replica can read. */
 export function formatApplicationName(member: string, format = newestFormat, host = hostname()): string {
   const head = `bazaar ${member} ${bazaarVersion} `
-  // The host name's room doesn't depend on a lower format that the replica announces for a while.
+  // Before a rollback, a replica announces a lower format, which may have fewer digits. Space is always reserved for
+  // the newest format, so that the shortened host name stays the same.
   const room = maxNameBytes - head.length - `${formatMarker}${Math.max(format, newestFormat)}`.length
   return `${head}${shortenHost(host, room)}${formatMarker}${format}`
 }

@@ -2,7 +2,10 @@ import { Impairment } from '../../log/leader-duty.ts'
 import { buildViewSql, isMissingOrOutdated, updateStockSql, viewNames } from './schema.ts'
 import { formatMarker, replicaNamePrefix } from './session-name.ts'
 
-/** SQL for the OID of `bazaar_leader`, which separates the advisory locks of shops that share a database. */
+/**
+ * SQL for the first key of this shop's advisory locks. It's derived from the OID of the table `bazaar_leader`, so shops
+ * in different schemas of one database don't block each other.
+ */
 export const lockClass = `('bazaar_leader'::regclass::oid::bigint % 2147483647)::int`
 
 /** SQL for the two keys of the advisory lock that the leader holds: one for the shop, and one for the term. */
@@ -11,10 +14,16 @@ const leaderLockKeys = (term: string): string => `${lockClass}, (${term} % 21474
 /** SQL that is true unless another session holds the lock for `term`. */
 const isLockFree = (term: string): string => `pg_try_advisory_xact_lock_shared(${leaderLockKeys(term)})`
 
-/** A leader that takes forwarded commands also holds the lock for its term plus this. Older releases don't. */
+/**
+ * A leader shows that it accepts forwarded commands by holding a second advisory lock, whose number is its term plus
+ * this offset. Leaders of older releases accept none, and don't take that lock.
+ */
 export const forwardingLockOffset = 2 ** 30
 
-/** Each position stands for a lock that other releases look for, so add new impairments at the end. */
+/**
+ * An impairment's position in this list determines the number of the lock that announces it. Replicas of other releases
+ * look for the same numbers, so add new impairments only at the end.
+ */
 const impairmentsByLock: readonly Impairment[] = [
   Impairment.noDiskSpace,
   Impairment.noFrontend,
@@ -23,8 +32,8 @@ const impairmentsByLock: readonly Impairment[] = [
 ]
 
 /**
- * An impaired leader asks to be replaced by holding an extra lock, whose number is this offset minus the leader's term.
- * An older release ignores the locks of impairments that it doesn't know.
+ * A leader with an impairment asks to be replaced by holding an extra advisory lock. The lock's number is the offset
+ * that this returns, minus the leader's term. An older release ignores the locks of impairments that it doesn't know.
  */
 export const getImpairmentLockOffset = (impairment: Impairment): number =>
   -impairmentsByLock.indexOf(impairment) * 2 ** 28
@@ -46,8 +55,8 @@ export interface PreparedStatement {
 const csvQuote = "E'\\x02'"
 
 /**
- * SQL that copies the log lines after `afterIndex`, up to `lastIndex`. A row has up to 500 lines, each with its line
- * feed.
+ * SQL that downloads the log lines after `afterIndex`, up to `lastIndex`. Each row of the output has up to 500 lines,
+ * and each line ends with a line feed.
  */
 export const buildCopySql = (afterIndex: number, lastIndex: number): string => `COPY (
   SELECT (SELECT string_agg(line || E'\\n', '' ORDER BY index) FROM bazaar_log WHERE index > first AND index <= least(first + 500, ${lastIndex}))
@@ -62,7 +71,8 @@ const buildInsertSql = (linesParameter: string): string => `INSERT INTO bazaar_l
 SELECT $1::bigint + place - 1, line FROM unnest(string_to_array(${linesParameter}::text, E'\\n')) WITH ORDINALITY AS batch (line, place)`
 
 /**
- * Matches every SQLSTATE, but not Node.js codes like `EPIPE`. A failed maintenance statement must not end the session.
+ * Matches every error code from PostgreSQL, but not connection errors like `EPIPE`. Use it as the `nonFatalCodes` of a
+ * statement that the shop can do without, so that its failure doesn't end the session.
  */
 export const anySqlState = /^(?!E)[0-9A-Z]{5}$/
 
@@ -84,7 +94,10 @@ END $$`,
   nonFatalCodes: anySqlState,
 })
 
-/** SQL that is true if log line `$1` has this ending, and so is the one that a replica has cached. */
+/**
+ * SQL that is true if log line `$1` ends with `ending`, or if `$1` is 0. The end of a line has its checksum, so a
+ * replica can check this way that the database still has the last line that the replica has cached.
+ */
 const hasLineEnding = (ending: string): string =>
   `($1::bigint = 0 OR (SELECT right(line, length(${ending}::text)) = ${ending} FROM bazaar_log WHERE index = $1))`
 
@@ -109,7 +122,8 @@ WHERE (SELECT coalesce(max(index), 0) FROM bazaar_log) = $1::bigint - 1
   bulkInsert: { name: 'fill', text: buildInsertSql('$2') },
 
   /**
-   * The leader's heartbeat. It is a write, because after a database failover the old primary may still serve reads.
+   * The heartbeat of the leader of term `$1`. Updates no row if a later term has begun. It has to be a write: after a
+   * database failover, the old primary may still serve reads, so a read wouldn't prove that this replica still leads.
    */
   heartbeat: {
     name: 'beat',
@@ -117,9 +131,16 @@ WHERE (SELECT coalesce(max(index), 0) FROM bazaar_log) = $1::bigint - 1
   },
 
   /**
-   * Reads the current leader, the last log index, whether the leader's session is gone (its lock is free), why it asks
-   * to be replaced, whether it takes forwarded commands, and the OID of the log's table, which a restore changes.
-   * Returns no row unless the log has line `$1`, ending with `$2`.
+   * Reads one row with these columns:
+   * - The leader's term, name, host ID, and heartbeat count.
+   * - The last log index.
+   * - Whether the leader's lock is free, which means that its session has ended.
+   * - The impairment for which the leader asks to be replaced, if any.
+   * - Whether the leader accepts forwarded commands.
+   * - The OID of the log's table, which changes when a dump is restored.
+   *
+   * `$1` and `$2` are the index and the ending of the replica's last cached line. If the database doesn't have that
+   * line, no row is returned.
    */
   selectLeader: {
     name: 'look',
@@ -130,8 +151,11 @@ FROM bazaar_leader WHERE id = 1 AND ${hasLineEnding('$2')}`,
   },
 
   /**
-   * Reads the last log index for a follower's query. The row lock blocks nobody, but makes this a write: it returns
-   * only once a synchronous standby has everything that it saw, and never on a primary that the standby has replaced.
+   * Reads the last log index, up to which a stand-in must catch up before it answers a query.
+   *
+   * A plain `SELECT` could see entries that a failover then loses. `FOR KEY SHARE` doesn't block the leader, but makes
+   * PostgreSQL commit this statement like a write. So it returns only once the synchronous standby has every entry that
+   * it saw, and it never returns on an old primary whose standby was promoted.
    */
   confirmLastIndex: {
     name: 'confirm',
@@ -139,8 +163,10 @@ FROM bazaar_leader WHERE id = 1 AND ${hasLineEnding('$2')}`,
   },
 
   /**
-   * Reads the log lines after index `$1` as one string, limited to `$2` lines and about `$3` bytes. Reads nothing
-   * unless line `$1` ends with `$4`, because after a restore they would continue another history.
+   * Reads the log lines after index `$1` as one string, limited to `$2` lines and about `$3` bytes.
+   *
+   * `$4` is the ending of line `$1` in the replica's cache. If the database's line ends differently, as it may after a
+   * restore, nothing is read, because the later lines wouldn't belong to the log that the replica has cached.
    */
   selectLines: {
     name: 'read',
@@ -157,8 +183,9 @@ FROM bazaar_leader WHERE id = 1 AND ${hasLineEnding('$2')}`,
   setApplicationName: { name: 'announce', text: `SELECT set_config('application_name', $1, false)` },
 
   /**
-   * Reads the newest log format that all connected replicas support, and their number. A replica that announces no
-   * format counts as format 2. An older release's name may have a pooler's prefix. The format is 0 without replicas.
+   * Reads the newest log format that all connected replicas support (0 if none is connected), and how many are
+   * connected. A replica that announces no format counts as format 2. The pattern starts with `%` because a connection
+   * pooler may have added a prefix to the session name of an older release.
    */
   selectSupportedFormat: {
     name: 'formats',
@@ -206,7 +233,10 @@ WHERE relation = to_regclass($1::text) AND granted AND pid <> pg_backend_pid()`,
     nonFatalCodes: /^42P01$/,
   },
 
-  /** Reads the index at which the log ended before its last transaction, and the leader's term and heartbeat count. */
+  /**
+   * Reads the index of the last entry before the log's latest transaction, and the leader's term and heartbeat count.
+   * `PrimaryState` explains how they're used to choose among several primaries.
+   */
   selectConfirmedWrites: {
     name: 'confirmed',
     text: `SELECT (
@@ -229,8 +259,8 @@ AND application_name LIKE '${replicaNamePrefix}%' AND wait_event = 'SyncRep' AND
   releaseLeaderLock: { name: 'unlock', text: `SELECT pg_advisory_unlock(${leaderLockKeys('$1::bigint')})` },
 
   /**
-   * Terminates the session of the old leader of term `$1`. After a network failure, that session could still hold its
-   * locks.
+   * Terminates the session that holds the leader's lock for term `$1`. If that replica is frozen or its network has
+   * failed, its session would otherwise keep its locks.
    */
   evictLeader: {
     name: 'evict',
