@@ -37,6 +37,18 @@ t.test('the shipping email lists only the mug', async t => {
   t.notMatch(text, 'Workshop seat')
 })
 
+t.test('a pay-later order for a seat is never one to ship, even in a tab that has only shown the Register', async t => {
+  await goTo('register')
+  await page.reload()
+  await page.getByRole('button', { name: 'Add Workshop seat' }).click()
+  await page.getByRole('region', { name: 'Current sale' }).locator('[aria-expanded]').click()
+  for (const name of ['Pay later', 'Create order']) await page.getByRole('button', { name }).click()
+  await page.getByText('Mark it as paid in Orders when the money arrives.').waitFor({ state: 'attached' })
+
+  const { state, packed } = await store.requestOrThrow('GET', `/orders/${number + 1}`)
+  t.strictSame([state, packed], ['held', undefined])
+})
+
 t.test('the list and the slip mark the seat, and the pick list leaves it out', async t => {
   await goTo('ship')
   await page.getByText('emails the customer').waitFor()

@@ -37,7 +37,11 @@ function startShopWithOrders(t: Test, orders: ReturnType<typeof createOrder>[]) 
     const data = remaining.slice(0, Number(limit))
     return { data, next: remaining.length > data.length ? data.at(-1).number : null }
   }
-  return startFakeShop(t, { 'GET /orders': listPage })
+  const listings = [
+    { delivery: 'ship', variants: [{ name: 'MUG' }] },
+    { delivery: 'none', variants: [{ name: 'SEAT' }] },
+  ]
+  return startFakeShop(t, { 'GET /orders': listPage, 'GET /listings': () => ({ data: listings, next: null }) })
 }
 
 t.test('orders --labels exports every page of orders, and continues in a second file', async t => {
@@ -63,6 +67,20 @@ t.test('orders --labels says which orders it left out, and why', async t => {
     'left out 1 order (on hold: disputed): 3',
     'left out 1 order (pickup): 4',
     'left out 2 orders (no address): 5, 6',
+  ])
+})
+
+t.test('orders --labels leaves out an order that has only items without shipping left', async t => {
+  const seat = { name: 'SEAT', price: 20, quantity: 1, returned: 0 }
+  const mug = { ...seat, name: 'MUG' }
+  const { data, run } = await startShopWithOrders(t, [
+    createOrder(1, { lines: [seat, mug] }),
+    createOrder(2, { lines: [seat, { ...mug, returned: 1 }] }),
+  ])
+
+  t.strictSame(await run(ordersCommand, '--to-pack', '--labels', `${data}/labels.csv`), [
+    `exported 1 order to ${data}/labels.csv`,
+    'left out 1 order (nothing to ship): 2',
   ])
 })
 

@@ -28,6 +28,7 @@ import {
 } from '@bazaar/terminal'
 import { describeHold, writeLabelFiles } from '../orders/labels.ts'
 import { importTracking, readTrackingFile } from '../orders/tracking-import.ts'
+import { fetchSkusWithoutShipping } from '../products/catalog.ts'
 import { fetchShopTimeZone, type ShopConnection, withShopConnection } from '../shop/shop-connection.ts'
 
 const defaultLimit = 50
@@ -92,7 +93,7 @@ export const ordersCommand = defineCommand({
       const orders = key === undefined ? await fetchOrders(shop, query, limit) : await fetchOrdersByKey(shop, key)
       if (pagesBackward) orders.reverse()
       if (args.json) return console.log(JSON.stringify(orders))
-      if (labelsFile !== null) return writeLabelFiles(labelsFile, orders)
+      if (labelsFile !== null) return writeLabelFiles(labelsFile, orders, await fetchSkusWithoutShipping(shop))
 
       const zone = await fetchShopTimeZone(shop)
       if (csvFile === null) console.log(formatOrdersTable(orders, zone, toPack))

@@ -21,8 +21,15 @@ export function describeHold(order: OrderWithBuyer): string | null {
  * Writes the orders' addresses to `file`, or to stdout if it's `-`. Orders that don't fit in `labels.csv` continue in
  * `labels-2.csv`. The summary goes to stderr, so that it never ends up in the CSV.
  */
-export async function writeLabelFiles(file: string, orders: readonly OrderWithBuyer[]): Promise<void> {
-  const selected = selectLabelOrders(orders)
+export async function writeLabelFiles(
+  file: string,
+  orders: readonly OrderWithBuyer[],
+  skusWithoutShipping: ReadonlySet<string>,
+): Promise<void> {
+  const hasParcel = ({ lines }: OrderWithBuyer) =>
+    lines.some(({ name, quantity, returned }) => returned < quantity && !skusWithoutShipping.has(name))
+
+  const selected = selectLabelOrders(orders).filter(hasParcel)
   const isSingleFile = file === '-' || file.startsWith('/dev/') || selected.length === 0
   const groups = isSingleFile ? [selected] : splitLabelFiles(selected)
 
@@ -32,7 +39,7 @@ export async function writeLabelFiles(file: string, orders: readonly OrderWithBu
     if (file !== '-') console.error(`exported ${pluralize(group.length, 'order')} to ${path}`)
   }
 
-  for (const [reason, numbers] of groupOmittedOrders(orders, new Set(selected))) {
+  for (const [reason, numbers] of groupOmittedOrders(orders, new Set(selected), hasParcel)) {
     console.error(`left out ${pluralize(numbers.length, 'order')} (${reason}): ${formatTruncatedList(numbers)}`)
   }
 }
@@ -47,12 +54,14 @@ function getPartPath(file: string, index: number): string {
 function groupOmittedOrders(
   orders: readonly OrderWithBuyer[],
   selected: ReadonlySet<OrderWithBuyer>,
+  hasParcel: (order: OrderWithBuyer) => boolean,
 ): Map<string, string[]> {
   const numbersByReason = new Map<string, string[]>()
   for (const order of orders) {
     if (selected.has(order)) continue
 
-    const reason = describeHold(order) ?? (isPickup(order) ? 'pickup' : 'no address')
+    const missingPart = hasParcel(order) ? 'no address' : 'nothing to ship'
+    const reason = describeHold(order) ?? (isPickup(order) ? 'pickup' : missingPart)
     const numbers = numbersByReason.get(reason) ?? []
     numbers.push(String(order.number))
     numbersByReason.set(reason, numbers)

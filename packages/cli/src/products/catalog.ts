@@ -11,6 +11,12 @@ export const fetchArchivedProducts = ({ client }: ShopConnection): Promise<Produ
 export const fetchAllListings = ({ client }: ShopConnection): Promise<Listing[]> =>
   collect(client.listListings({ limit: maxListingsPerRequest }))
 
+export async function fetchSkusWithoutShipping({ client }: ShopConnection): Promise<ReadonlySet<string>> {
+  const listings = await collect(client.listListings({ custom: true, limit: maxListingsPerRequest }))
+  const variants = listings.filter(({ delivery }) => delivery === 'none').flatMap(listing => listing.variants)
+  return new Set(variants.map(({ name }) => name))
+}
+
 async function collect<Item>(list: AsyncIterable<Item>): Promise<Item[]> {
   const items: Item[] = []
   for await (const item of list) items.push(item)

@@ -94,7 +94,8 @@ function enterRefund(
   if (shipping > 0) note('refund of shipping')
   if (goodwill > 0) note('refund as goodwill')
 
-  if (isEverything && books.isShipped === false && !books.isCanceled) {
+  const isCancelable = books.isStripe ? !books.isShipped : books.isShipped === false
+  if (isEverything && isCancelable && !books.isCanceled) {
     note('refund that cancels the order')
     books.isCanceled = true
   } else {

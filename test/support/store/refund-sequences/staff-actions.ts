@@ -116,6 +116,7 @@ export const staffActions: Record<string, Action> = {
   },
   'Mark as settled': {
     isPossible: shows('refundDue'),
+    weight: 3,
     async run(step) {
       await waiveRefund(step.order)
       if (await maybeUndo(step, 'Mark as settled')) return
@@ -126,7 +127,7 @@ export const staffActions: Record<string, Action> = {
   },
   'Mark as not settled': {
     isPossible: ({ order }) => order.waived !== undefined,
-    weight: 0.5,
+    weight: 2,
     run({ order, books }) {
       books.waived = 0
       books.journal.undoSettlements()

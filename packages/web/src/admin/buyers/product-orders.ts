@@ -4,8 +4,8 @@ import { sumAmounts } from '@bazaar/contract/api/money'
 import { isVoidPracticeSale } from '@bazaar/contract/api/order-status'
 import { ApiRequestError, apiGet, requestConcurrently } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
+import { loadSkusWithoutShipping, needsShipping } from '../orders/parcel-contents.ts'
 import { hasBeenCharged, isStillInShop } from '../orders/refund-plan.ts'
-import { loadSkusWithoutShipping } from '../shipping/parcel-contents.ts'
 import { getNotes } from '../shipping/ship-orders.ts'
 import { type ProductRefundPlan, planProductRefund } from './product-refund-plan.ts'
 
@@ -53,7 +53,9 @@ function isPurchaseOf(order: OrderWithBuyer, sku: string): boolean {
 export const selectByStatus = (rows: readonly ProductOrder[], status: ProductRefundPlan['status']): ProductOrder[] =>
   rows.filter(({ plan }) => plan.status === status)
 
-export const hasLeftShop = ({ order }: ProductOrder): boolean => !isStillInShop(order)
+/** Whether these SKUs were shipped or picked up. A ticket never is, even if the rest of its order was. */
+export const hasLeftShop = ({ order }: Pick<ProductOrder, 'order'>, skus: readonly string[]): boolean =>
+  !isStillInShop(order) && order.lines.some(({ name }) => skus.includes(name) && needsShipping(name))
 
 /** A dialog shows only a few orders without scrolling, and a note such as "don't refund" must be among them. */
 export function putNotesFirst(rows: readonly ProductOrder[]): ProductOrder[] {

@@ -61,8 +61,8 @@ export function ProductRefundDialog({
 }: ProductRefundDialogProps) {
   const { variants, skus, wantsArchiving } = selection
   const [includesShipped, setIncludesShipped] = useState(false)
-  const shipped = selected.filter(hasLeftShop)
-  const rows = includesShipped ? selected : selected.filter(row => !hasLeftShop(row))
+  const shipped = selected.filter(row => hasLeftShop(row, skus))
+  const rows = includesShipped ? selected : selected.filter(row => !hasLeftShop(row, skus))
   const ready = selectByStatus(rows, 'ready')
   const recipients = listOrderNumbers(rows.filter(({ plan }) => plan.status !== 'unpaid'))
   const message = useMessageDraft(recipients, getLastMessage(skus, selected))

@@ -10,6 +10,7 @@ import {
 import { getHoldReason, hasOpenWithdrawal } from '@bazaar/contract/api/order-status'
 import { isOnlineOrder, isPaidThroughStripe, isRegisterOrder } from '../orders/order-helpers.ts'
 import { isRefundUnderway } from '../orders/order-status.ts'
+import { hasParcel, needsShipping } from '../orders/parcel-contents.ts'
 import {
   getFailedRefundAmount,
   getOutstandingRefund,
@@ -20,7 +21,6 @@ import {
   selectAllItems,
   withReturns,
 } from '../orders/refund-plan.ts'
-import { hasParcel, needsShipping } from '../shipping/parcel-contents.ts'
 import { isTestMode } from '../state/store-info.ts'
 
 /** Why staff have to decide on an order themselves. */

@@ -40,7 +40,7 @@ export function RefundResult({ outcome, selection }: { outcome: ProductRefundOut
 
   const { amount, orderCount, includesPending, pendingCount } = summarizeRefunds(finished, rows)
   const selected = rows.filter(selection.has)
-  const isLeftOut = (row: ProductOrder) => !includesShipped && hasLeftShop(row)
+  const isLeftOut = (row: ProductOrder) => !includesShipped && hasLeftShop(row, selection.skus)
   const included = selected.filter(row => !isLeftOut(row))
   const shipped = selected.filter(row => isLeftOut(row) && row.plan.status !== 'done')
   const remaining = selectByStatus(included, 'ready')

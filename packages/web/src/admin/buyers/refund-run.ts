@@ -5,9 +5,9 @@ import { ApiRequestError, catchApiError, delay, requestConcurrently } from '../.
 import { t } from '../../shared/i18n.ts'
 import { isRefundUnderway } from '../orders/order-status.ts'
 import { refundOrder, sendOrderUpdate, syncWithStripe } from '../orders/order-updates.ts'
-import { createReturnChange, isStillInShop } from '../orders/refund-plan.ts'
+import { createReturnChange } from '../orders/refund-plan.ts'
 import { BulkRun } from '../state/bulk-run.ts'
-import { type ProductOrder, sumPlannedRefunds } from './product-orders.ts'
+import { hasLeftShop, type ProductOrder, sumPlannedRefunds } from './product-orders.ts'
 import { needsCancellation, type PlannedRefund, planProductRefund } from './product-refund-plan.ts'
 
 /**
@@ -84,7 +84,7 @@ async function refundAsPreviewed(
 ): Promise<'finished' | 'changed' | 'refused' | 'unconfirmed'> {
   const confirmPlan = (order: OrderDetails): PlannedRefund | null => {
     const plan = planProductRefund(order, skus)
-    const hasJustLeft = isStillInShop(previewed.order) && !isStillInShop(order)
+    const hasJustLeft = !hasLeftShop(previewed, skus) && hasLeftShop({ order }, skus)
     return plan.status === 'ready' && plan.amount === sumPlannedRefunds([previewed]) && !hasJustLeft ? plan : null
   }
 

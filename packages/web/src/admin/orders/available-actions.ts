@@ -2,6 +2,7 @@ import type { OrderDetails } from '@bazaar/contract'
 import { getHoldReason, hasItemsToShip, isAwaitingPickup, isPickedUp } from '@bazaar/contract/api/order-status'
 import { countUnreturnedUnits, isOnlineOrder } from './order-helpers.ts'
 import { canRefund, listProblems } from './order-status.ts'
+import { hasParcel } from './parcel-contents.ts'
 
 /** Which actions make sense for an order in its current state. */
 export function getAvailableActions(order: OrderDetails) {
@@ -20,7 +21,7 @@ export function getAvailableActions(order: OrderDetails) {
     reserve: isUnpaid && !isOnlineOrder(order),
     ship: hasItemsToShip(order) && (holdReason === null || holdReason === 'mismatch'),
     shipAnyway: hasItemsToShip(order) && holdReason === 'withdrawn',
-    addToShip: isPaidPurchase && packed === undefined,
+    addToShip: isPaidPurchase && packed === undefined && hasParcel(order),
     unship: isPaidPurchase && packed === true && !isPickedUp(order),
     handOver: isAwaitingPickup(order),
     refund: canRefund(order) && !hasRefundButton,

@@ -4,7 +4,8 @@ import { findShortProducts } from '../state/short-counts.ts'
 import { cacheOrders } from './order-cache.ts'
 import { getOrderedTitle, isPaidThroughStripe } from './order-helpers.ts'
 import { refundOrder, sendOrderUpdate } from './order-updates.ts'
-import { getRefundableAmount } from './refund-plan.ts'
+import { hasParcel } from './parcel-contents.ts'
+import { getRefundableAmount, isStillInShop } from './refund-plan.ts'
 
 interface Cancellation {
   readonly change: { state: 'cancelled'; restock?: false }
@@ -24,6 +25,10 @@ export async function planCancellation(order: OrderDetails): Promise<Cancellatio
   ]
   return { change: { state: 'cancelled', restock: false }, warning: sentences.join(' ') }
 }
+
+/** Canceling restocks by default unless the customer has some of the items. A ticket never leaves the shop. */
+export const isRestockedByDefault = (order: OrderDetails): boolean =>
+  order.state !== 'placed' || isStillInShop(order) || !hasParcel(order)
 
 /** Any other paid order shows its refund as due once it's canceled. */
 export const isRefundedOnCancellation = (order: OrderDetails): boolean =>

@@ -12,7 +12,7 @@ import { t } from '../../shared/i18n.ts'
 import { formatCurrency } from '../state/format.ts'
 import { Field, TextField } from '../ui/fields.tsx'
 import { Notice } from '../ui/layout.tsx'
-import { isRefundedOnCancellation, submitCancellation } from './cancel-order.ts'
+import { isRefundedOnCancellation, isRestockedByDefault, submitCancellation } from './cancel-order.ts'
 import { MissingItemsNotice } from './missing-items-notice.tsx'
 import { type DialogState, OrderDialog } from './order-dialog.tsx'
 import { countUnreturnedUnits } from './order-helpers.ts'
@@ -21,7 +21,7 @@ import { formatDuration } from './order-timeline.ts'
 import { assertUnchangedInStripe, shipOrder, updateOrderIfUnchanged } from './order-updates.ts'
 import { manualRefundHint } from './refund-form.ts'
 import { RefundMethodField } from './refund-method-field.tsx'
-import { getDueAfterCancellation, getRefundableAmount, isStillInShop } from './refund-plan.ts'
+import { getDueAfterCancellation, getRefundableAmount } from './refund-plan.ts'
 import { RestockField, useRestockChoice } from './restock-choice.tsx'
 import { EarlierRefunds, StripeCheckStatus, useStripeCheck } from './stripe-check.tsx'
 
@@ -105,7 +105,7 @@ export function ReservationDialog({ state }: { state: DialogState }) {
 export function CancelDialog({ state }: { state: DialogState }) {
   const { order } = state
   const isPaid = order.state === 'placed'
-  const restockChoice = useRestockChoice(order, { isOnByDefault: !isPaid || isStillInShop(order) })
+  const restockChoice = useRestockChoice(order, { isOnByDefault: isRestockedByDefault(order) })
   const [method, setMethod] = useState<RefundMethod>()
   const stripeCheck = useStripeCheck(state, method)
   const title = t('Cancel order #{number}?', { number: order.number })

@@ -3,14 +3,7 @@
 import type { OrderCounts, OrderWithBuyer } from '@bazaar/contract'
 import { maxOrdersPerPage } from '@bazaar/contract/api/limits'
 import { signal } from '@preact/signals'
-import {
-  type ApiRequestError,
-  apiGet,
-  catchApiError,
-  delay,
-  requestConcurrently,
-  startPolling,
-} from '../../shared/api.ts'
+import { type ApiRequestError, catchApiError, delay, requestConcurrently, startPolling } from '../../shared/api.ts'
 import {
   cachedOrders,
   cacheFetchedOrders,
@@ -20,6 +13,7 @@ import {
   subscribeToOrders,
 } from './order-cache.ts'
 import { createQueryMatcher, fetchOrderPage, newestCursor, type OrderListFilter } from './order-query.ts'
+import { loadOrderCounts } from './parcel-contents.ts'
 
 const pageSize = 50
 
@@ -71,7 +65,7 @@ export function subscribeToOrderList(): () => void {
     if (!areCountsStale) return
     areCountsStale = false
     const error = await catchApiError(async () => {
-      orderCounts.value = (await apiGet('/page/order-counts')).data
+      orderCounts.value = await loadOrderCounts()
     })
     if (error !== null) areCountsStale = true
   })

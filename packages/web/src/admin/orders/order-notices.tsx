@@ -20,6 +20,7 @@ import { isOnlineOrder } from './order-helpers.ts'
 import { formatDay, formatOrderTime, formatTimeLeft } from './order-labels.tsx'
 import { isRefundUnderway, listProblems, type OrderProblem } from './order-status.ts'
 import { assertUnchangedInStripe, releaseRefund, resolveWithdrawal, waiveRefund } from './order-updates.ts'
+import { hasParcel } from './parcel-contents.ts'
 import {
   getDefaultSelection,
   getFailedRefundAmount,
@@ -111,6 +112,7 @@ function describeWithdrawal({ order, variant, controls }: ProblemProps): Problem
     order.state === 'placed' && order.packed === false && t('The order hasn’t shipped and is on hold.'),
     order.state === 'placed' &&
       order.packed &&
+      hasParcel(order) &&
       t('You can wait to refund until you get the items back or the customer shows proof of shipping.'),
   ]
 
@@ -287,7 +289,10 @@ function listPaymentRemarks(order: OrderWithBuyer): string[] {
   const { status, pendingRefunds, chargedBack } = payment ?? {}
   const isWaitingForStripe = isRefundUnderway(order) && !listProblems(order).includes('refundUnconfirmed')
   const remarks = [
-    status === 'processing' && t('The bank debit hasn’t cleared yet. Don’t ship the order until it has.'),
+    status === 'processing' &&
+      (isUnshipped(order)
+        ? t('The bank debit hasn’t cleared yet. Don’t ship the order until it has.')
+        : t('The bank debit hasn’t cleared yet.')),
     state === 'held' && status !== 'processing' && describeReservation(order, expiresAt),
     isWaitingForStripe &&
       t('Stripe hasn’t confirmed the refund yet. The shop keeps trying, so don’t pay the customer another way.'),

@@ -6,7 +6,8 @@ import { hasOpenWithdrawal, isAbandonedCart, isPickedUp, isPickup } from '@bazaa
 import { serverNow } from '../../shared/clock.ts'
 import { t } from '../../shared/i18n.ts'
 import { alerts } from '../state/alerts.ts'
-import { countUnreturnedUnits, isOnlineOrder, isRegisterOrder } from './order-helpers.ts'
+import { countUnreturnedUnits, isOnlineOrder, isRegisterOrder, paymentMethodLabels } from './order-helpers.ts'
+import { hasParcel } from './parcel-contents.ts'
 import { getFailedRefundAmount, getOutstandingRefund, getRefundableAmount } from './refund-plan.ts'
 
 const problemLabels = {
@@ -113,8 +114,12 @@ function getProgress(order: OrderDetails): OrderProgress {
   if (state === 'cancelled') return 'canceled'
   if (packed === false && countUnreturnedUnits(order) === 0) return 'canceled'
   if (type === 'sell' || countUnreturnedUnits(order) === 0) return 'returned'
-  if (packed === undefined) return isRegisterOrder(order) ? 'soldInPerson' : 'paid'
+  if (packed === undefined) return isSoldInPerson(order) ? 'soldInPerson' : 'paid'
   if (!packed) return isPickup(order) ? 'toPrepare' : 'unfulfilled'
   if (isPickedUp(order)) return 'pickedUp'
   return isPickup(order) ? 'readyForPickup' : 'fulfilled'
 }
+
+/** A pay-later order for tickets has nothing to ship either, but it may have been paid by bank transfer. */
+const isSoldInPerson = (order: OrderDetails): boolean =>
+  isRegisterOrder(order) && (paymentMethodLabels.has(order.data?.payment ?? '') || hasParcel(order))

@@ -115,7 +115,7 @@ export interface RefundDraft extends RefundSelection {
 /** Items that are taken off such an order are removed rather than returned, since they never left. */
 export const isUnshipped = ({ packed }: OrderDetails): boolean => packed === false
 
-/** Canceling such an order restocks its items by default. */
+/** Whether the order's parcel, if it has one, has yet to be shipped or picked up. */
 export const isStillInShop = (order: OrderDetails): boolean =>
   order.packed !== true || (isPickup(order) && !isPickedUp(order))
 
@@ -200,6 +200,12 @@ export function createReturnChange(order: OrderDetails, quantities: Quantities, 
   return lines.length === 0 ? null : { lines, restock }
 }
 
-/** An order that is refunded in full before it ships is canceled, so that nobody ships it. */
-export const isCanceledByRefund = (order: OrderDetails, amount: number): boolean =>
-  order.state === 'placed' && order.packed === false && amount > 0 && amount >= getRefundableAmount(order)
+/**
+ * An order that is refunded in full before it ships is canceled, so that nobody ships it. The shop also cancels a fully
+ * refunded Stripe payment that had nothing to ship, such as one for tickets.
+ */
+export function isCanceledByRefund(order: OrderDetails, amount: number): boolean {
+  const { state, packed, payment } = order
+  const isCancelable = packed === false || (packed === undefined && payment?.status === 'paid')
+  return state === 'placed' && isCancelable && amount > 0 && amount >= getRefundableAmount(order)
+}

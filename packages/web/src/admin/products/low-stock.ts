@@ -4,7 +4,7 @@ import { estimateDaysOfStock, salesLookbackDays } from '@bazaar/products'
 import { apiGet } from '../../shared/api.ts'
 import { dayMs, serverNow } from '../../shared/clock.ts'
 import { shopTimeZone } from '../state/time-zone.ts'
-import { lowStockDays } from './product-rows.tsx'
+import { lowStockDays } from './availability.ts'
 import type { ProductGroup } from './store-order.ts'
 
 /** The recent sales, by SKU. */

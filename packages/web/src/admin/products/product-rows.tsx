@@ -9,23 +9,17 @@ import { useAction } from '../../shared/ui/hooks.ts'
 import { formatCurrency, formatInteger } from '../state/format.ts'
 import { restoreSku } from '../state/listing-state.ts'
 import { getEditorHref } from '../state/product-api.ts'
-import { getCommittedUnits } from '../state/product-state.ts'
 import { Button } from '../ui/button.tsx'
 import { getErrorMessages } from '../ui/error-messages.ts'
 import { formatLaunchTime } from '../ui/launch-time.ts'
 import { Badge } from '../ui/layout.tsx'
 import { getDisplayedSku } from '../ui/sku.ts'
 import { Thumbnail } from '../ui/thumbnail.tsx'
+import { describeAvailability } from './availability.ts'
 import { maxSelectedProducts, type ProductSelection } from './bulk-selection.ts'
 import { productDrafts } from './editor/product-drafts.ts'
 import { InlineEditField, SaveStatus } from './inline-edit.tsx'
 import type { ProductGroup } from './store-order.ts'
-
-/** A product counts as low on stock if it's expected to sell out within this many days. */
-export const lowStockDays = 10
-
-/** From this many units down, the list says how many are left, as the store does. */
-const fewUnits = 5
 
 /** From `useUnavailableLabels`. */
 type Labels = ReadonlyMap<string, string>
@@ -72,7 +66,7 @@ export function ProductRows({ group, isSearching, getDaysOfStock, labels, select
             {t('{count} variants', { count: skus.length })}
           </Button>
         </TitleCells>
-        <td class="availability">{describeAvailability(skus, Math.min(...skus.map(getDaysOfStock)), labels)}</td>
+        <td class="availability">{renderAvailability(skus, Math.min(...skus.map(getDaysOfStock)), labels)}</td>
         <TotalCells skus={skus} />
       </tr>
       {isOpen &&
@@ -152,7 +146,7 @@ const TitleCells = ({ group: { key, title, listing }, children }: Slots<'childre
 const QuickEditCells = ({ sku, daysOfStock, labels }: { sku: Product; daysOfStock: number; labels: Labels }) => (
   <>
     <td class="availability">
-      <SaveStatus name={sku.name}>{describeAvailability([sku], daysOfStock, labels)}</SaveStatus>
+      <SaveStatus name={sku.name}>{renderAvailability([sku], daysOfStock, labels)}</SaveStatus>
     </td>
     <td class="num stock" data-label={t('Stock')}>
       <InlineEditField product={sku} field="onShelf" />
@@ -180,21 +174,7 @@ function TotalCells({ skus }: { skus: readonly Product[] }) {
   )
 }
 
-function describeAvailability(skus: readonly Product[], daysOfStock: number, labels: Labels) {
-  const available = skus.reduce((sum, { quantity }) => sum + quantity, 0)
-  const countLabeled = (label: string) => skus.filter(({ name }) => labels.get(name) === label).length
-  const soldOutCount = countLabeled(t('Sold out'))
-
-  if (available === 0) {
-    if (soldOutCount === skus.length) return <b>{t('Sold out')}</b>
-    return (
-      <b>{countLabeled(t('Reserved')) > 0 ? t('Reserved') : t('{units} available', { units: formatInteger(0) })}</b>
-    )
-  }
-  if (available <= fewUnits) return <b>{t('Only {count} left', { count: available })}</b>
-  if (soldOutCount > 0) return t('{count} variants sold out', { count: soldOutCount })
-  if (daysOfStock <= lowStockDays) return t('Sells out in about {count} days', { count: Math.max(1, daysOfStock) })
-
-  const hasOpenOrders = skus.some(sku => getCommittedUnits(sku) > 0)
-  return hasOpenOrders ? t('{units} available', { units: formatInteger(available) }) : null
+function renderAvailability(skus: readonly Product[], daysOfStock: number, labels: Labels) {
+  const { text, isUrgent } = describeAvailability(skus, daysOfStock, labels)
+  return isUrgent ? <b>{text}</b> : text || null
 }

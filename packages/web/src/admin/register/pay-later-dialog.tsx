@@ -1,5 +1,8 @@
 import { maxBuyerFieldLength, maxNoteLength } from '@bazaar/contract/api/limits'
 import { t } from '../../shared/i18n.ts'
+import { useAsyncData } from '../../shared/ui/hooks.ts'
+import { ActionError } from '../orders/order-dialog.tsx'
+import { loadSkusWithoutShipping } from '../orders/parcel-contents.ts'
 import { Button } from '../ui/button.tsx'
 import { Dialog, DialogActions } from '../ui/dialog.tsx'
 import { Field, TextField } from '../ui/fields.tsx'
@@ -12,6 +15,9 @@ const defaultDays = 7
 
 /** Takes an order that is paid and shipped later, such as one by phone. Saved drafts fix the names of the fields. */
 export function PayLaterDialog({ onClose }: { onClose: () => void }) {
+  const { data: isLoaded, error } = useAsyncData(() => loadSkusWithoutShipping().then(() => true), [])
+  const isDisabled = !isLoaded || isRegisterBusy.value
+
   const submit = async (getField: GetFormField) => {
     await createPayLaterOrder({ name: getField('reference'), note: getField('note'), days: Number(getField('days')) })
     onClose()
@@ -31,8 +37,9 @@ export function PayLaterDialog({ onClose }: { onClose: () => void }) {
             ))}
           </select>
         </Field>
+        <ActionError error={error} />
         <DialogActions onCancel={onClose}>
-          <Button variant="primary" type="submit" disabled={isRegisterBusy.value} label={t('Create order')} />
+          <Button variant="primary" type="submit" disabled={isDisabled} label={t('Create order')} />
         </DialogActions>
       </Form>
     </Dialog>

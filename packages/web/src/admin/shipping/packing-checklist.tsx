@@ -4,6 +4,7 @@ import { useState } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
 import { useAction } from '../../shared/ui/hooks.ts'
 import { getUnreturnedLines, type UnreturnedLine } from '../orders/order-helpers.ts'
+import { hasParcel, needsShipping } from '../orders/parcel-contents.ts'
 import { formatInteger } from '../state/format.ts'
 import { getProductTitle } from '../state/product-state.ts'
 import { formatAddressLines } from '../ui/addresses.ts'
@@ -24,7 +25,6 @@ import {
   renewOrderClaim,
   reportMissingProduct,
 } from './packing-claims.ts'
-import { hasParcel, needsShipping } from './parcel-contents.ts'
 import { getNotes, lacksAddress } from './ship-orders.ts'
 import { ship } from './shipments.ts'
 import { parseSlipCode } from './slip-code.tsx'

@@ -6,8 +6,8 @@ import { computed } from '@preact/signals'
 import { t } from '../../shared/i18n.ts'
 import { ordersToShip, unpaidOrders } from '../orders/order-cache.ts'
 import { formatAdjustmentTitles } from '../orders/order-helpers.ts'
+import { hasParcel } from '../orders/parcel-contents.ts'
 import { shopInfo } from '../state/shop-info.ts'
-import { hasParcel } from './parcel-contents.ts'
 
 /** The most orders that are listed, printed, or marked at once. More rows than this make the page sluggish. */
 export const maxBatchOrders = 500

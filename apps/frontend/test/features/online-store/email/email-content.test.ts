@@ -284,6 +284,24 @@ t.test("the seller's digest neither lists nor counts canceled orders", async t =
   t.equal(await composer.composeNewOrders([2]), null)
 })
 
+t.test("the seller's digest says to pack only the orders that are waiting to ship", async t => {
+  const [parcel, tickets, moreTickets] = [1, 2, 3]
+  const composer = new EmailComposer({
+    account: { settings: defaultSettings, currency: 'EUR' },
+    orders: {
+      findWithPayment: async (number: number) => ({ ...order, number, packed: number === parcel ? false : undefined }),
+    },
+    brandImages: { read: async () => null },
+    publicUrl: { adminUrl: 'https://example.org/shop' },
+  } as unknown as EmailComposerDeps)
+  const readDigest = async (...numbers: number[]) => (await composer.composeNewOrders(numbers))?.text
+
+  t.match(await readDigest(parcel), /Go to Ship in your admin to pack it\..*shop#ship/s)
+  t.match(await readDigest(parcel, tickets, moreTickets), 'Go to Ship in your admin to pack 1 of them.')
+  t.match(await readDigest(tickets), /There is nothing to pack\. Go to Orders in your admin to see it\..*shop#orders/s)
+  t.notMatch(await readDigest(tickets, moreTickets), /ship/i)
+})
+
 t.test('a new kind of alert is due at once, more of one kind wait, and none is repeated', async t => {
   const createAlert = (kind: Alert['kind'], order: number): Alert => ({ kind, order, since: '', message: '' })
   const [first, second, dispute] = [

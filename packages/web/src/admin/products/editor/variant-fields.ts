@@ -43,5 +43,5 @@ export function describeStockTotals({ variants }: ProductForm): string {
   const values = { available: formatInteger(available), committed: formatInteger(committed) }
   return committed === 0
     ? t('{available} available.', values)
-    : t('{available} available, and {committed} in carts or waiting to ship.', values)
+    : t('{available} available, and {committed} in carts or unshipped orders.', values)
 }

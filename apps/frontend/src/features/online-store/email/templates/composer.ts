@@ -1,4 +1,4 @@
-import type { Alert, EmailKind } from '@bazaar/contract'
+import { type Alert, type EmailKind, hasItemsToShip } from '@bazaar/contract'
 import type { PublicUrl } from '../../../../http/public-url.ts'
 import type { BrandImages } from '../../images/brand-images.ts'
 import type { SkuImages } from '../../images/sku-images.ts'
@@ -63,17 +63,19 @@ export class EmailComposer {
     const { account, orders, publicUrl } = this.#deps
     const listed: StoreOrder[] = []
     let count = 0
+    let countToPack = 0
 
     for (const number of numbers) {
       const order = await orders.findWithPayment(number)
       if (order === null || order.state === 'cancelled' || order.payment.isVoid) continue
 
       count++
+      if (hasItemsToShip(order)) countToPack++
       if (listed.length < maxDigestRows) listed.push(order)
     }
 
     if (count === 0) return null
-    return this.#render(createNewOrdersEmail(listed, count, account.currency, publicUrl.adminUrl))
+    return this.#render(createNewOrdersEmail(listed, { count, countToPack }, account.currency, publicUrl.adminUrl))
   }
 
   async composeAlerts(alerts: readonly Alert[]): Promise<RenderedEmail> {

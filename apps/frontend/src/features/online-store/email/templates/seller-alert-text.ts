@@ -42,7 +42,7 @@ export function describeAlertToSeller(alert: Alert, { currency, timeZone }: Aler
   const amount = new Intl.NumberFormat('en', { style: 'currency', currency }).format(alert.amount)
 
   if (kind === 'withdrawal') {
-    const state = cause === 'shipped' ? 'which has already shipped' : 'so it’s on hold and shouldn’t ship'
+    const state = cause === 'shipped' ? 'which has already shipped' : 'so anything that was waiting to ship is on hold'
     return `The customer withdrew from order #${order}, ${state}. Refund ${amount} by ${day}.`
   }
 

@@ -33,13 +33,18 @@ const alertTitles: Record<AlertKind, string> = {
   'backup-missing': 'No recent backup',
 }
 
+interface NewOrderCounts {
+  readonly count: number
+  readonly countToPack: number
+}
+
 /**
- * `orders` are the first of `count` new orders. The email names no buyer, because erasing a buyer can't reach the
- * seller's mailbox.
+ * `orders` are the first of `count` new orders, of which `countToPack` are waiting in Ship. The email names no buyer,
+ * because erasing a buyer can't reach the seller's mailbox.
  */
 export function createNewOrdersEmail(
   orders: readonly StoreOrder[],
-  count: number,
+  { count, countToPack }: NewOrderCounts,
   currency: string,
   adminUrl?: string,
 ): EmailDocument {
@@ -58,8 +63,7 @@ export function createNewOrdersEmail(
     subject: `${isTest ? '[Test] ' : ''}${heading}${count === 1 ? ` (${items[0]?.amount})` : ''}`,
     heading,
     blocks: [
-      { type: 'paragraph', text: `Go to Ship in your admin to pack ${count === 1 ? 'it' : 'them'}.` },
-      ...linkToAdmin(adminUrl && `${adminUrl}#ship`, 'Open Ship'),
+      ...describeNextStep({ count, countToPack }, adminUrl),
       { type: 'items', title: 'Paid', items },
       ...mentionRest(count - orders.length),
       { type: 'note', text: `You get at most one email about new orders every ${digestMinutes} minutes.` },
@@ -97,6 +101,22 @@ export function createTestEmail(adminUrl?: string): EmailDocument {
     heading: 'Email is working',
     blocks: [{ type: 'paragraph', text }, ...linkToAdmin(adminUrl, 'Open your admin')],
   }
+}
+
+function describeNextStep({ count, countToPack }: NewOrderCounts, adminUrl: string | undefined): Block[] {
+  const all = count === 1 ? 'it' : 'them'
+  if (countToPack === 0) {
+    return [
+      { type: 'paragraph', text: `There is nothing to pack. Go to Orders in your admin to see ${all}.` },
+      ...linkToAdmin(adminUrl && `${adminUrl}#orders`, 'Open Orders'),
+    ]
+  }
+
+  const toPack = countToPack === count ? all : `${countToPack} of them`
+  return [
+    { type: 'paragraph', text: `Go to Ship in your admin to pack ${toPack}.` },
+    ...linkToAdmin(adminUrl && `${adminUrl}#ship`, 'Open Ship'),
+  ]
 }
 
 function getAlertTitle({ kind, order }: Alert): string {

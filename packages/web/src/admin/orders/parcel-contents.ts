@@ -1,5 +1,5 @@
 /** Tells what goes into an order's parcel from what needs no shipping, such as a workshop seat. */
-import type { OrderWithBuyer } from '@bazaar/contract'
+import type { OrderCounts, OrderWithBuyer } from '@bazaar/contract'
 import { signal } from '@preact/signals'
 import { apiPoll } from '../../shared/api.ts'
 import { getUnreturnedLines, type UnreturnedLine } from '../orders/order-helpers.ts'
@@ -22,18 +22,22 @@ let startedLoads = 0
 let latestAppliedLoad = 0
 
 export async function loadSkusWithoutShipping(): Promise<void> {
-  if (!userCan('orders')) return
+  if (userCan('orders')) await loadOrderCounts()
+}
 
+/** The same response names the SKUs without shipping, so this also updates `needsShipping`. */
+export async function loadOrderCounts(): Promise<OrderCounts> {
   const load = ++startedLoads
-  const { skusWithoutShipping: skus } = (await apiPoll('/page/order-counts')).data
+  const { skusWithoutShipping: skus, ...counts } = (await apiPoll('/page/order-counts')).data
 
   // Neither a slow response nor one from an older release may replace what is known.
-  if (load < latestAppliedLoad || skus === undefined) return
+  if (load < latestAppliedLoad || skus === undefined) return counts
   latestAppliedLoad = load
 
   const known = skusWithoutShipping.peek()
   const isUnchanged = skus.length === known.size && skus.every(sku => known.has(sku))
   if (!isUnchanged) skusWithoutShipping.value = new Set(skus)
+  return counts
 }
 
 /** Keeps `needsShipping` current until the returned function is called. */
