@@ -47,7 +47,14 @@ t.test('released links to sections that were moved or renamed still resolve', as
     assertTargetExists(t, 'docs/operations/postgresql.md', anchor, anchor)
   }
 
-  for (const anchor of ['from-09adacd8-or-earlier', 'from-44416a41-or-earlier']) {
+  const upgradeAnchors = ['from-09adacd8-or-earlier', 'from-44416a41-or-earlier']
+  const rollbackAnchors = [
+    'roll-back-to-an-older-release',
+    'log-formats',
+    'what-an-older-release-does-differently',
+    'roll-back-from-a-backup',
+  ]
+  for (const anchor of [...upgradeAnchors, ...rollbackAnchors]) {
     assertTargetExists(t, 'docs/operations/older-releases.md', anchor, anchor)
   }
 })

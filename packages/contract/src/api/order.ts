@@ -228,7 +228,7 @@ export const OrderChange = strictObject(
     refunded: optional(Amount, 'The total refunded so far, not an increment. It moves no money.'),
     refundMethod: optional(RefundMethod, 'How you paid the increase in `refunded`. Reports book it under this method.'),
     ...refundPurposeFields,
-    waived: optional(Amount, 'The total that is settled without a refund, as in an exchange. Lower it to undo that.'),
+    waived: optional(Amount, 'The total that is waived instead of refunded, as in an exchange. Lower it to undo that.'),
     packed: optional(
       Packed,
       'Whether the order has shipped, or is ready for pickup. False undoes that, and removes `shippedAt`.',
@@ -328,7 +328,7 @@ export const OrderDetails = Type.Object(
     refunded: optional(Type.Number({ minimum: 0 }), 'The amount that was paid back.'),
     refundsByMethod: optional(RefundsByMethod, 'The parts of `refunded` that were recorded with a `refundMethod`.'),
     refundPurposes: optional(Type.Array(RefundPurpose), "The parts of the refunds that aren't for returned items."),
-    waived: optional(Amount, 'The amount that was due, and was settled without a refund.'),
+    waived: optional(Amount, 'The amount that was due, and was waived instead of refunded.'),
     packed: optional(Packed, 'Whether the order has shipped. Omitted if shipping is not tracked.'),
     shippedAt: Type.Optional(Type.String({ description: 'When the order was shipped, or became ready for pickup.' })),
     tracking: optional(TrackingDetails, "The shipment's carrier and tracking number."),

@@ -87,7 +87,7 @@ function addWithdrawalRoute(app: PublicApp, { access, store, payments }: Payment
         tags: ['checkout'],
         summary: "Mark a customer's withdrawal as resolved",
         description:
-          'Clears the alert for a withdrawal that was settled by a partial refund or outside Stripe. A full refund clears it automatically. This request refunds nothing.',
+          'Clears the alert for a withdrawal that was resolved by a partial refund or outside Stripe. A full refund clears it automatically. This request refunds nothing.',
         params: OrderParams,
         body: WithdrawalChange,
         headers: IgnoredKeyHeaders,
