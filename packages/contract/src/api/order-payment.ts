@@ -117,7 +117,10 @@ export const OrderPayment = Type.Object(
     withdrawals: Type.Optional(
       Type.Array(Withdrawal, { description: 'Oldest first. Omitted if the only withdrawal covers the whole order.' }),
     ),
-    paidBackBeforeWithdrawal: optional(Amount, "The refunds that preceded the latest withdrawal, and don't resolve it."),
+    paidBackBeforeWithdrawal: optional(
+      Amount,
+      "The refunds that preceded the latest withdrawal, and don't resolve it.",
+    ),
     withdrawalResolvedAt: Type.Optional(
       Type.String({ description: 'When staff marked the withdrawal as resolved, in ISO 8601.' }),
     ),
