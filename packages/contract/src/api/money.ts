@@ -29,7 +29,10 @@ export function sumAmounts(amounts: readonly number[]): number {
 /** No currency's unit has more decimal places. */
 const maxCurrencyDecimals = 4
 
-/** A sum's floating-point error grows with its size. A small difference keeps the error of its larger operands. */
+/**
+ * How far apart two amounts can be and still count as the same. The relative limit is for large sums, whose
+ * floating-point error is larger. The absolute one is for a small difference of large amounts, which keeps their error.
+ */
 const maxRelativeError = 1e-13
 const maxAbsoluteError = 10 ** -maxDecimals / 2
 
@@ -94,15 +97,19 @@ export function calculateReturnedValue({ lines, payment }: Pick<RefundableOrder,
   return sumAmounts(shares)
 }
 
-/** The refunds that the customer has received or that are on their way. One that staff also recorded counts once. */
+/**
+ * The sum of the refunds that the customer has received or that are on their way. Staff may also record a refund that
+ * Stripe made, so the order's `refunded` isn't added to Stripe's sum: $10 in both places counts as $10.
+ */
 export function sumIssuedRefunds({ refunded = 0, payment }: Pick<RefundableOrder, 'refunded' | 'payment'>): number {
   const { refundedOutside = 0, pendingRefunds = 0 } = payment ?? {}
   return Math.max(refunded, sumAmounts([sumStripeRefunds({ refunded, payment }), refundedOutside, pendingRefunds]))
 }
 
 /**
- * The refunds that have succeeded at Stripe. If the shop hasn't read that total from Stripe yet, every recorded refund
- * counts, except those that are known to have been paid another way.
+ * The sum of the refunds that have succeeded at Stripe. If the shop hasn't read that sum from Stripe yet, it assumes
+ * that all recorded refunds went through Stripe, except `refundedOutside`. For example, $15 recorded, of which $5 is
+ * known to have been paid in cash, gives $10.
  */
 export function sumStripeRefunds({ refunded = 0, payment }: Pick<RefundableOrder, 'refunded' | 'payment'>): number {
   return payment?.refunded ?? Math.max(0, sumAmounts([refunded, -(payment?.refundedOutside ?? 0)]))
@@ -113,7 +120,10 @@ export function sumRefundsWithMethod({ refundsByMethod = {} }: Pick<OrderDetails
   return sumAmounts(Object.values(refundsByMethod))
 }
 
-/** How much of the order's refunds, up to this total, was for shipping, and how much was goodwill. */
+/**
+ * How much of the first `total` of an order's refunds was for shipping, and how much was goodwill. For example, if
+ * shipping has the range from $10 to $15, a `total` of $12 includes $2 of shipping.
+ */
 export function sumRefundsByPurpose(
   { refundPurposes = [] }: Pick<RefundableOrder, 'refundPurposes'>,
   total: number,
@@ -131,7 +141,10 @@ interface RefundBalance {
   readonly refundable: number
   /** What the customer is still owed for returns, or for a cancellation. */
   readonly due: number
-  /** What a failed refund should have paid, less whatever has been sent since. It may overlap with `due`. */
+  /**
+   * What a failed refund should have paid, less whatever has been sent since. Don't add it to `due`: if the $10 refund
+   * for a returned item fails, both are $10.
+   */
   readonly failed: number
 }
 
@@ -147,7 +160,8 @@ export function calculateRefundBalance(order: RefundableOrder): RefundBalance {
   const getUnpaid = (total: number): number => Math.max(0, sumAmounts([Math.min(total, amount), -issued, -chargedBack]))
   const refundable = getUnpaid(amount)
 
-  // Shipping and goodwill come on top of the returned items.
+  // A refund for shipping or goodwill doesn't pay for returned items. If a $20 item is returned and $5 has been
+  // refunded for shipping, the customer should get $25 in all, so $20 is still due.
   const { shipping, goodwill } = sumRefundsByPurpose(order, issued)
   const returnedValue = order.state === 'cancelled' ? amount : calculateReturnedValue(order)
   const deserved = returnedValue === 0 ? 0 : sumAmounts([returnedValue, shipping, goodwill])
@@ -155,7 +169,8 @@ export function calculateRefundBalance(order: RefundableOrder): RefundBalance {
   const due = toPayable(sumAmounts([getUnpaid(deserved), -(order.waived ?? 0)]))
   if (failedRefund === undefined || getUnpaid(failedRefund.total) === 0) return { refundable, due, failed: 0 }
 
-  // A refund that Stripe has yet to confirm hasn't failed.
+  // The shop may already be sending a replacement, which Stripe hasn't confirmed yet. That money doesn't count as
+  // failed: if $10 failed and $4 is being sent, `failed` is $6.
   const unconfirmed = (payment.refundAttempt ?? payment.unconfirmedRefund)?.amount ?? 0
   const missing = Math.min(sumAmounts([failedRefund.total, -issued]), refundable)
   return { refundable, due, failed: toPayable(sumAmounts([missing, -unconfirmed])) }
@@ -164,7 +179,10 @@ export function calculateRefundBalance(order: RefundableOrder): RefundBalance {
 /** Stripe counts these currencies in hundredths, but accepts only whole units. */
 export const isWholeUnitCurrency = (currency?: string): boolean => currency === 'ISK' || currency === 'UGX'
 
-/** Rounds a refund up to whole units if Stripe requires that. This never changes whether anything is owed. */
+/**
+ * Rounds a refund up to whole units if Stripe requires that, so 10.20 ISK becomes 11. Rounding down could turn a small
+ * amount that is owed into 0.
+ */
 export function roundUpRefund(amount: number, payment: RefundableOrder['payment']): number {
   return isWholeUnitCurrency(payment?.currency) ? Math.ceil(amount) : amount
 }
@@ -174,7 +192,10 @@ export function prorate(amount: number, part: number, whole: number, scale: numb
   return part === 0 ? 0 : Math.round((Math.round(amount * scale) * part) / whole) / scale
 }
 
-/** How many minor units make one unit of the payment's currency. Cents, unless the payment shows otherwise. */
+/**
+ * How many minor units make one unit of the payment's currency: 100 for dollars, and 1 for yen. If an amount in the
+ * payment has more decimals, such as 1.125 dinars, the scale is raised to fit it.
+ */
 export function getPaymentScale({
   decimals = defaultDecimals,
   amount = 0,

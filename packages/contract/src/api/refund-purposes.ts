@@ -3,14 +3,20 @@ import { sumAmounts, sumIssuedRefunds } from './money.ts'
 import type { OrderChange, OrderDetails, RefundPurpose } from './order.ts'
 import type { OrderPayment } from './order-payment.ts'
 
-/** Every later log entry of the order repeats its purposes. */
+/**
+ * The most purposes that an order can have. They're limited because every later log entry of the order repeats them.
+ */
 const maxRefundPurposes = 40
 
 export type RefundParts = Pick<OrderChange, 'shipping' | 'goodwill'>
 
 /**
- * Returns an order's purposes with those of a refund up to `total`, or undefined if they stay as they are. A refund
- * that fails keeps its purposes for the one that replaces it.
+ * Returns the order's `refundPurposes` after a new refund that raises its refunded total to `total`. Returns undefined
+ * if there is no new money, or none of it is for shipping or goodwill.
+ *
+ * Each purpose is a range of the refunded total. For example, if a refund raises the total from $10 to $18, and $5 of
+ * it is for shipping, shipping gets the range from $13 to $18. If that refund fails, the range stays, so the refund
+ * that replaces it has the same purpose.
  */
 export function addRefundPurposes(
   order: Pick<OrderDetails, 'refunded' | 'refundPurposes'> & { payment?: OrderPayment | null },
@@ -31,7 +37,9 @@ export function addRefundPurposes(
   const middle = sumAmounts([start, shipping])
   const earlier = order.refundPurposes ?? []
 
-  // Shipping that a failed refund left beyond this total would otherwise become due a second time.
+  // A failed refund can leave a range above the new total, such as shipping from $20 to $25. If this refund pays the $5
+  // of shipping instead, the old range is dropped. Otherwise, the shipping would count twice once the refunds passed
+  // $20.
   const later = earlier.filter(({ purpose }) => shipping === 0 || purpose !== 'shipping')
   const parts: RefundPurpose[] = [
     ...earlier.map(part => ({ ...part, to: Math.min(part.to, start) })),

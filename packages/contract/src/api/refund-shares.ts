@@ -1,6 +1,9 @@
 /**
- * How much of an order's tax and adjustments its refunds have paid back. An order with line taxes must list as returned
- * only the units that its refunds paid for, which the order service's `RefundAllocation` finds in its history.
+ * Calculates how much of an order's tax and adjustments (its `extras`, such as shipping or a discount) its refunds have
+ * paid back.
+ *
+ * For an order that records the tax of each line, these functions assume that every returned unit has been refunded. So
+ * pass such an order through the order service's `RefundAllocation.describe` first, which leaves out the other units.
  */
 
 import {
@@ -18,14 +21,17 @@ import type { Extra } from './order.ts'
 
 export type RefundedOrder = Omit<RefundableOrder, 'state'>
 
-/** An amount, such as the tax, and how much of it belongs to shipping and to the returned units. */
+/** An amount to be shared out, such as an order's tax, with the parts that belong to shipping and to returned units. */
 interface Parts {
   readonly total: number
   readonly shipping: number
   readonly returned: number
 }
 
-/** The tax in an order's refunds. A chargeback doesn't lower the tax. */
+/**
+ * How much of an order's refunds was tax. If the order doesn't record the tax of each line, the tax is prorated:
+ * refunding $11 of a $22 order with $2 of tax gives $1. Chargebacks don't count as refunds here.
+ */
 export function calculateRefundedTax(order: RefundedOrder): number {
   const { refunded = 0, payment } = order
   if (!payment?.tax || !payment.amount) return 0
@@ -54,14 +60,22 @@ export function calculateReversedAdjustments(order: RefundedOrder): Extra[] {
   return extras.map(extra => ({ title: extra.title, price: getShare(extra) }))
 }
 
-/** An order either gets its line taxes with its payment or never, so the rule for its refunds never changes. */
+/**
+ * Whether the order records the tax of each line, which decides how its refunded tax is calculated. Line taxes are
+ * logged together with the payment or not at all, so all refunds of one order are calculated in the same way.
+ */
 export function hasLineTaxes({ lines, payment }: RefundedOrder): boolean {
   return payment?.lineTaxes?.length === lines.length
 }
 
 /**
- * How much of an amount is in the money that was paid back. A refund of shipping takes shipping's part. Other money
- * pays for the returned units first, and the rest is prorated over what remains of the order.
+ * How much of `parts.total`, such as the order's tax, is included in the money that was paid back. A refund for
+ * shipping includes the shipping's part. Other money pays for the returned units first, and includes their part. Any
+ * money beyond that includes a prorated share of what is left.
+ *
+ * For example, an order has a $22 shirt with $2 of tax, a tax-free $10 book, and $5.50 of shipping with $0.50 of tax.
+ * Refunding $22 for the returned shirt includes $2 of tax. Another $3.10 is a fifth of the remaining $15.50, so it
+ * includes a fifth of the remaining tax, or $0.10.
  */
 function calculateShare(order: RefundedOrder, parts: Parts, paidBack: number): number {
   const scale = getScale(order)
@@ -93,7 +107,11 @@ function splitTax(order: RefundedOrder): Parts {
   return { total: tax, shipping: sumAmounts([tax, -sumAmounts(lineTaxes)]), returned: sumAmounts(ofReturns) }
 }
 
-/** The discount on items is what they cost less than their prices, so a refund's row adds up to those prices. */
+/**
+ * Divides an order's discount between its items and its shipping. The order doesn't record each line's discount, so it
+ * is derived from what the line cost. For example, if a $20 shirt cost $19.80, of which $1.80 was added tax, its
+ * discount was $2. Whatever the items don't account for was a discount on shipping.
+ */
 function splitDiscount(order: RefundedOrder, total: number): Parts {
   const { lines, extras = [] } = order
   const isTaxAdded = extras.some(extra => isStripeTax(extra, order))
@@ -121,8 +139,12 @@ function isStripeTax({ title, price }: Extra, { payment }: RefundedOrder): boole
 }
 
 /**
- * Money without a purpose counts toward the returned items first (or all items, if none were returned), along with
- * their share of any discount. What exceeds them counts toward fees such as shipping. Past reports depend on this rule.
+ * How much of each adjustment has been paid back, for an order that doesn't record the tax of each line. Don't change
+ * this rule: reports are calculated from the log each time, so past reports would change too.
+ *
+ * Money that isn't marked as shipping or goodwill pays for the returned items first, or for all items if none were
+ * returned. It reverses their share of any discount. What is left pays for fees such as shipping. For example, on an
+ * order with $20 of items and $5 of shipping, a refund of $22 pays back $2 of the shipping.
  */
 function reverseWithoutLineTaxes(order: RefundedOrder): Extra[] {
   const { extras = [], refunded = 0, payment } = order
@@ -134,7 +156,8 @@ function reverseWithoutLineTaxes(order: RefundedOrder): Extra[] {
   const total = toMinorUnits(calculateOrderTotal(order))
   const paidBack = Math.min(total, toMinorUnits(refunded) + toMinorUnits(payment?.chargedBack ?? 0))
 
-  // A discount can exceed the items' price, and then pays for part of the fees.
+  // A discount can exceed the price of the items. With $10 of items, $5 of shipping and a $12 discount, the items count
+  // as $0, and the $3 that the customer paid was all for shipping.
   const itemsTotal = Math.max(0, total - fees)
   const returnedValue = Math.min(toMinorUnits(calculateReturnedValue(order)) || itemsTotal, itemsTotal)
   const { shipping, goodwill } = sumRefundsByPurpose(order, refunded)

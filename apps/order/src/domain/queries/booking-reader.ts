@@ -8,7 +8,10 @@ type EntrySource = Pick<Ledger, 'readEntry'>
 /** Finds the money that log entries move, and reads only as much of an order's history as that takes. */
 export class BookingReader {
   readonly #ledger: EntrySource
-  /** By order number, so that an order's history is replayed only once. A reader lasts for one page of a report. */
+  /**
+   * The refund allocation of each order so far, by order number. Keeping it avoids replaying the order's history for
+   * each entry. The map stays small, because a reader is used for only one page of a report.
+   */
   readonly #allocations = new Map<number, RefundAllocation>()
 
   constructor(ledger: EntrySource) {
@@ -70,8 +73,9 @@ function replayBefore(entry: OrderLogEvent, ledger: EntrySource): RefundAllocati
 }
 
 /**
- * Follows an order's entries back to the one that set its refunded total, which a failed refund may have set to 0.
- * Null if the seller has had all of the money at any time since.
+ * Goes back through an order's entries, and returns the last one that changed its refunded total. That can also be a
+ * failed refund, which lowers the total. Returns null if it first reaches a version of the order with nothing refunded
+ * or charged back.
  */
 function findLastRefund(entry: OrderLogEvent, ledger: EntrySource): OrderLogEvent | null {
   let current = entry

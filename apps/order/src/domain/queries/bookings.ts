@@ -12,12 +12,12 @@ import {
   wasPaid,
 } from '@bazaar/contract'
 
-/** The title under which reports list the money for an order that was already canceled. */
+/** If a payment arrives after its order was canceled, reports list the money under this title. */
 const latePaymentTitle = 'Late payment'
 
 /** A movement of money. `amount` and `tax` are negative if the money goes back to the customer. */
 export interface Booking extends Pick<Payment, 'amount' | 'kind' | 'tax' | 'reversedExtras'> {
-  /** The total of the sales report that it counts toward. */
+  /** Which of the sales report's totals this booking counts toward. */
   readonly account: 'charged' | 'refunded' | 'chargedBack'
   readonly extras: readonly Extra[]
 }
@@ -50,11 +50,15 @@ function bookCharge(entry: OrderLogEvent, previous: OrderAmounts): Booking | nul
     return { account: 'charged', amount, extras: [{ title: latePaymentTitle, price: amount }], tax }
   }
 
-  // The tax of an order that was paid during an upgrade is recorded later than its sale.
+  // If an order is paid during an upgrade, the log may not be able to store its tax yet. A later entry then adds the
+  // tax without moving any money, which is booked as a tax correction.
   return tax === undefined ? null : { account: 'charged', kind: 'tax correction', amount: 0, extras: [], tax }
 }
 
-/** The order's versions around the entry's refund and around its chargeback, since each gets its own booking. */
+/**
+ * One log entry can record both a refund and a chargeback, and each gets its own booking. This returns the order as it
+ * was before and after the refund, and before and after the chargeback.
+ */
 function splitEntry(entry: OrderLogEvent, previous: OrderAmounts): Record<'refund' | 'chargeback', Step> {
   const { refunded, payment, refundPurposes, lines = entry.lines } = previous
   if (hasLineTaxes(entry)) {
@@ -62,7 +66,8 @@ function splitEntry(entry: OrderLogEvent, previous: OrderAmounts): Record<'refun
     return { refund: [{ ...between, refunded, refundPurposes, lines }, between], chargeback: [between, entry] }
   }
 
-  // Without line taxes, a return counts only from the next refund on.
+  // If the order doesn't record the tax of each line, a return alone changes nothing in the reports. It counts only
+  // once a refund follows, so until then, the lines are used as they were at the last refund.
   const refundedLines = previous.refundedLines ?? entry.lines.map(line => ({ ...line, returned: 0 }))
   const current = { ...entry, lines: entry.refunded === refunded ? refundedLines : entry.lines }
   return {
@@ -74,7 +79,11 @@ function splitEntry(entry: OrderLogEvent, previous: OrderAmounts): Record<'refun
   }
 }
 
-/** A return can change what earlier refunds paid for. That moves no money, and is booked as a tax correction. */
+/**
+ * Books the refund in a log entry, or the failure of an earlier refund. An entry that moves no money can also need a
+ * booking. If $22 was refunded first, and the return of a $22 shirt is recorded later, the refund turns out to include
+ * all of that shirt's tax. The difference from the tax booked before is a tax correction.
+ */
 function bookRefund(entry: OrderLogEvent, step: Step): Booking | null {
   const [before] = step
   const amount = entry.change?.refunded === undefined ? 0 : subtract(before.refunded, entry.refunded)

@@ -6,21 +6,30 @@ import {
   sumRefundsByPurpose,
 } from '@bazaar/contract'
 
-/** Minor units for each of an order's lines, and then for its shipping. */
+/**
+ * An amount divided among the parts of an order, in minor units such as cents. It has one element for each line, and a
+ * last one for shipping. For example, [2000, 1000, 500] is $20 and $10 for two lines, and $5 for shipping.
+ */
 type Split = readonly number[]
 
-/** A rise of the refunded or the waived total, in minor units. */
+/**
+ * One refund, or one waiver (money that was due and won't be refunded, as after an exchange). The log has only running
+ * totals, so if `refunded` goes from $10 to $25, that is an increase with an `amount` of 1500 cents.
+ */
 interface Increase {
   readonly amount: number
   readonly goodwill: number
-  /** What it has paid for so far. */
+  /** The lines and the shipping that this money has been assigned to so far. */
   split: Split
 }
 
 /**
- * Follows the entries of an order with line taxes, oldest first, to find out what its refunds have paid for. The log
- * has only totals, so each amount is assigned to the returns that are open when it's refunded or waived, and stays
- * there.
+ * Works out which items an order's refunds have paid for, so that reports can reverse the tax of just those items. It
+ * is used for orders that record the tax of each line. Pass the order's log entries to `add`, oldest first.
+ *
+ * The log says how much was refunded or waived, but not for what. So each amount is assigned to the returns that are
+ * still unpaid at that moment, and later returns don't move it. For example, if a $20 shirt is returned and $20 is
+ * refunded, that money stays with the shirt when a $20 book is returned later.
  */
 export class RefundAllocation {
   readonly #scale: number
@@ -45,11 +54,16 @@ export class RefundAllocation {
     if (waived > 0) this.#assign(this.#waivers.slice(-1), due)
     if (refunded > 0) this.#assign(this.#refunds.slice(-1), due)
 
-    // Money that was refunded in advance pays for later returns.
+    // Staff may refund $20 first, and record the return of the $20 shirt afterward. So any refunded money that isn't
+    // assigned yet pays for the returns that have come in since.
     this.#assign(this.#refunds, returned)
   }
 
-  /** The order with only those returns and that shipping that its refunds have paid for. Units may be fractions. */
+  /**
+   * Returns a copy of the order for calculating its refunded tax. In the copy, `returned` counts only the units that
+   * refunds have paid for, and `refundPurposes` has only the shipping that they have paid for. The count can be a
+   * fraction: if $5 has been refunded for a returned $20 shirt, `returned` is 0.25.
+   */
   describe<Order extends RefundedOrder>(order: Order): Order {
     const { lines } = order
     const paid = this.#sumSplits(this.#refunds)
@@ -60,7 +74,14 @@ export class RefundAllocation {
     }
   }
 
-  /** Compares totals, because the positions in `refundPurposes` no longer fit once an earlier refund has failed. */
+  /**
+   * Creates the increase for a new refund, and works out how much of it is for shipping and for goodwill. For each of
+   * the two, that is the order's total for the purpose, less what earlier refunds have paid toward it.
+   *
+   * The ranges in `refundPurposes` alone would mislead after a failed refund. Suppose that $10 is refunded for an item,
+   * and then $5 for shipping, which gets the range from $10 to $15. If the first refund fails and is sent again, it
+   * raises the total from $5 to $15. It covers the shipping's range, although the shipping is already paid.
+   */
   #createRefund(order: RefundableOrder, amount: number): Increase {
     const named = sumRefundsByPurpose(order, order.refunded ?? 0)
     const getUnpaid = (total: number, paid = 0) => Math.max(0, this.#toMinorUnits(total) - paid)
@@ -70,7 +91,11 @@ export class RefundAllocation {
     return { amount, goodwill, split: [...order.lines.map(() => 0), shipping] }
   }
 
-  /** Lets money without a purpose pay for what is due and neither refunded nor waived. */
+  /**
+   * Assigns the money in `increases` that isn't goodwill and isn't assigned yet. It goes to the parts of `due` that no
+   * refund or waiver has covered. For example, if a $20 shirt and a $10 book are due, and the shirt's refund was
+   * waived, all of a $6 refund goes to the book.
+   */
   #assign(increases: readonly Increase[], due: Split): void {
     const closed = this.#sumSplits([...this.#refunds, ...this.#waivers])
     let open = closed.map((part, at) => Math.max(0, (due[at] ?? 0) - part))
@@ -93,13 +118,17 @@ export class RefundAllocation {
 }
 
 /**
- * Removes increases until they fit into the total, and returns what the total has beyond them. The log doesn't say
- * which refund failed, so this takes the latest one of the missing amount, or else the latest ones.
+ * Compares the increases with the order's new running total, and returns the part of the total that they don't account
+ * for. If the total has fallen, as when a refund fails, this first removes increases from the array.
+ *
+ * The log doesn't say which refund failed, so this removes the latest one that equals the missing amount, or else the
+ * last one, until the rest fit. For example, after refunds of $10, $5 and $3, a total of $13 removes the $5 and returns
+ * 0. A total of $12 removes the $3 and the $5, and returns $2.
  */
 function rewind(increases: Increase[], total: number): number {
   let excess = sum(increases.map(({ amount }) => amount)) - total
   while (excess > 0) {
-    // Without a match, the index is -1, which removes the last one.
+    // If no increase equals the excess, the index is -1, so `splice` removes the last increase.
     const index = increases.findLastIndex(({ amount }) => amount === excess)
     excess -= increases.splice(index, 1)[0]?.amount ?? excess
   }
@@ -107,7 +136,14 @@ function rewind(increases: Increase[], total: number): number {
   return -excess
 }
 
-/** An amount that equals one open part, or all but one, pays for just that. Any other is spread over all of them. */
+/**
+ * Divides an amount among the parts of an order that are still unpaid (`open`), by guessing what it was meant for.
+ * Suppose that items of $20 and $10, and $5 of shipping, are unpaid.
+ *
+ * An amount that equals one part pays for that part, so $10 pays for the second item. An amount that equals all parts
+ * but one pays for those, so $30 pays for both items. Any other amount is prorated, so $7 is divided into $4, $2 and
+ * $1.
+ */
 function divide(amount: number, open: Split): Split {
   const match = open.indexOf(amount)
   if (match >= 0) return open.map((part, at) => (at === match ? part : 0))
@@ -125,7 +161,10 @@ function divide(amount: number, open: Split): Split {
   })
 }
 
-/** Whole units if only rounding separates the amount from their price. */
+/**
+ * Converts the money that was refunded for a line into a number of units. If 3 units cost $10 together, $5 is 1.5
+ * units. $3.33 is exactly 1 unit and not 0.999, because that is the price of one unit, rounded to cents.
+ */
 function countUnits(quantity: number, paid = 0, charged = 0): number {
   const units = paid === 0 ? 0 : (quantity * paid) / charged
   return prorate(charged, Math.round(units), quantity, 1) === paid ? Math.round(units) : units

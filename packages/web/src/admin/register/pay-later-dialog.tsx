@@ -13,7 +13,12 @@ import { createPayLaterOrder, isRegisterBusy, payLaterDraftKey } from './cart.ts
 const dayOptions = [1, 7, 14, 30]
 const defaultDays = 7
 
-/** Takes an order that is paid and shipped later, such as one by phone. Saved drafts fix the names of the fields. */
+/**
+ * Takes an order that is paid and shipped later, such as one by phone.
+ *
+ * The browser saves unsubmitted input under each field's `name`. The customer's name is still called `reference`,
+ * because renaming a field would lose what staff had typed into it before an upgrade.
+ */
 export function PayLaterDialog({ onClose }: { onClose: () => void }) {
   const { data: isLoaded, error } = useAsyncData(() => loadSkusWithoutShipping().then(() => true), [])
   const isDisabled = !isLoaded || isRegisterBusy.value

@@ -1,15 +1,21 @@
 import { isWholeUnitCurrency, type LoggedOrder } from '@bazaar/contract'
 
-// At Stripe, all other currencies have two decimals (https://docs.stripe.com/currencies).
+// Stripe counts amounts with two decimals, except in the currencies below (https://docs.stripe.com/currencies).
 const zeroDecimalCurrencies = new Set('BIF CLP DJF GNF JPY KMF KRW MGA PYG RWF VND VUV XAF XOF XPF'.split(' '))
 const threeDecimalCurrencies = new Set(['BHD', 'JOD', 'KWD', 'OMR', 'TND'])
 
-/** How many decimals a refund can have. Stripe refunds whole hundredths even in currencies with three decimals. */
+/**
+ * How many decimals a refund can have: 0 for yen, and 2 for dollars. It is also 2 for currencies with three decimals,
+ * because Stripe can refund 1.230 dinars, but not 1.234.
+ */
 export function getRefundDecimals(currency: string): number {
   return zeroDecimalCurrencies.has(currency) || isWholeUnitCurrency(currency) ? 0 : 2
 }
 
-/** Converts an amount to minor units, such as cents. With three decimals, Stripe needs the last digit to be 0. */
+/**
+ * Converts an amount to the minor units that Stripe counts in, so $12.34 becomes 1234. In a currency with three
+ * decimals, Stripe needs the last digit to be 0, so 1.234 dinars become 1230.
+ */
 export function toMinorUnits(amount: number, currency: string): number {
   if (zeroDecimalCurrencies.has(currency)) return Math.round(amount)
 
@@ -22,7 +28,10 @@ export function fromMinorUnits(amount: number, currency: string): number {
   return amount / (threeDecimalCurrencies.has(currency) ? 1000 : 100)
 }
 
-/** An order's total in minor units. Each price is rounded before the sum, as Stripe does it. */
+/**
+ * An order's total in minor units. Stripe takes each unit price in whole minor units, so prices are rounded before
+ * they're added up: 3 units at $0.333 come to 99 cents, and not 100.
+ */
 export function getOrderAmount(
   { lines, extras = [] }: Pick<LoggedOrder, 'lines' | 'extras'>,
   currency: string,

@@ -3,14 +3,16 @@ import type { PaymentBasics } from './basics.ts'
 import type { StoreOrder } from './settlement-types.ts'
 import { ignoreRejection } from './store-orders.ts'
 
-/** A deadline that is off by no more than this isn't worth another log entry. */
+/** Correcting a payment deadline takes another log entry, so an error of up to this much is left as it is. */
 const maxDeadlineErrorMs = 2000
 
 export type OpenSession = Pick<OrderPayment, 'sessionId' | 'isTest' | 'delivery' | 'deadline'>
 
 /**
- * Logs a cart's Checkout Session. Unless it has a deadline already, the time to pay starts when the leader logs it,
- * because the leader's server enforces the deadline. Returns null if someone else has changed the order.
+ * Saves a Checkout Session in the order that reserves its cart. Returns null if someone else has changed the order.
+ *
+ * If `session` has no deadline for paying, this sets one. The leader's server will enforce the deadline by its own
+ * clock, so the time to pay is counted from the time that the leader gives this log entry.
  */
 export async function attachSession(
   { account, orders, wallClock }: PaymentBasics<'account' | 'orders' | 'wallClock'>,
@@ -22,7 +24,8 @@ export async function attachSession(
 
   if (session.deadline !== undefined) return save(cart, session.deadline)
 
-  // This server's clock may be wrong, so its estimate is checked against the time that the leader gives the entry.
+  // The leader's time is known only after the entry is logged, so the deadline is first estimated with this server's
+  // clock. If that clock turns out to differ from the leader's, a second entry corrects the deadline.
   const estimatedStart = Math.max(wallClock(), cart.created)
   const attached = await save(cart, estimatedStart + account.paymentWindowMs)
   if (attached === null || Math.abs(attached.updated - estimatedStart) <= maxDeadlineErrorMs) return attached

@@ -14,9 +14,13 @@ interface Basics extends BackgroundDeps {
   readonly positions: Pick<PositionTracker, 'archive' | 'isLoaded' | 'hasNewDataLoss'>
   readonly allowance: Pick<ReadAllowance, 'hasSpareReads'>
   readonly isJobRunner: () => boolean
-  /** The wall clock, in ms since 1970. `clock` is for timers. */
+  /**
+   * Returns the current time in ms since 1970. It can jump if the system's clock is set, so timers use `clock` instead.
+   */
   readonly wallClock: () => number
 }
 
-/** The dependencies that most payment code has. Each class names the ones that it uses. */
+/**
+ * Picks from the dependencies that the payment classes share, so that each class can list just the ones that it uses.
+ */
 export type PaymentBasics<Name extends keyof Basics> = Pick<Basics, Name>

@@ -21,20 +21,29 @@ import type { Settler } from './settler.ts'
 import { withPayment } from './store-orders.ts'
 import type { TestOrders } from './test-orders.ts'
 
-/** How long a checkout waits for the catch-up, and how long that may take before the seller is told. */
+/** How long a checkout waits for the catch-up to finish. If catching up takes longer, the seller also gets an alert. */
 const maxQuietMs = 20_000
 
-/** How often a waiting checkout looks again. */
+/** How often a waiting checkout checks whether the catch-up has finished. */
 const waitPollMs = 100
 
-/** The pauses after failed attempts, and the longer ones when reads are scarce and no buyer is waiting. */
+/**
+ * The pauses between failed attempts to catch up. The second, longer backoff applies when the shop is running out of
+ * Stripe reads (see `ReadAllowance`) and no buyer is waiting.
+ */
 const retryBackoff = { initialMs: 1000, maxMs: 10_000 }
 const sparingRetryBackoff = { ...retryBackoff, maxMs: 15 * 60_000 }
 
-/** Sessions may be logged in another order than Stripe created them in, but within this time. */
+/**
+ * Two checkouts that begin at about the same time can reach the log in either order, so a lost session can be slightly
+ * older than one that the log has. The search for lost payments goes back this much further to find it.
+ */
 const overlapMs = 60_000
 
-/** Before the audit's window, the search for lost payments ends after this many sessions of others in a row. */
+/**
+ * Other shops or programs may share the Stripe account, and the search for lost payments shouldn't read their whole
+ * history. So once it has gone back further than `getAuditStart`, it stops after this many of their sessions in a row.
+ */
 const maxForeignSessions = 100
 
 const closedMessage =
@@ -47,13 +56,16 @@ export interface CatchUpDeps
   readonly feed: StripeEventFeed
   readonly rebuilder: OrderRebuilder
   readonly testOrders: TestOrders
-  /** In ms since 1970. */
+  /** The start of the period that the next reconciliation will check, in ms since 1970. */
   readonly getAuditStart: () => number
 }
 
 /**
- * Finds the sessions that Stripe has and the order log lacks. A frontend can't tell whether its shop went back in time,
- * so it opens no checkout until it has done this, once per start and API key.
+ * Finds the Checkout Sessions that Stripe has and the order log lacks, as after a restore from a backup. It rebuilds
+ * the orders of the paid ones, and expires the open ones.
+ *
+ * Until that is done, the shop could sell items that someone has already paid for. A frontend can't tell whether orders
+ * were lost, so it keeps checkout closed until it has caught up, after every start and every change of API key.
  */
 export class CatchUp {
   readonly #deps: CatchUpDeps
@@ -62,7 +74,9 @@ export class CatchUp {
   #caughtUpWith: StripeGateway | null = null
   #isAttempting = false
   #failures: { stripe: StripeGateway | null; count: number; at: number } | null = null
-  /** On the timers' clock. Null while checkout isn't waiting for this. */
+  /**
+   * Since when checkout has been closed for the catch-up, by `clock.now()`. Null if it's done or the shop is paused.
+   */
   #closedAt: number | null = null
 
   constructor(deps: CatchUpDeps) {
@@ -82,7 +96,7 @@ export class CatchUp {
     return [{ kind: 'checkout-rejected', cause: 'catching-up', since, message: closedMessage }]
   }
 
-  /** Resolves with false if it takes too long. */
+  /** Waits until the shop has caught up, and resolves with true. Resolves with false after `maxQuietMs`. */
   async waitUntilDone(): Promise<boolean> {
     const { clock } = this.#deps
     const deadline = clock.now() + maxQuietMs
@@ -95,7 +109,10 @@ export class CatchUp {
     return this.isDone
   }
 
-  /** Never rejects. Set `isUrgent` if a buyer is waiting. */
+  /**
+   * Tries to catch up, unless that is done, underway, or has only just failed. A failure is logged and not thrown. Set
+   * `isUrgent` if a buyer is waiting, which keeps the pauses between attempts short.
+   */
   async runIfDue({ isUrgent = false } = {}): Promise<void> {
     const { account, positions, allowance, clock } = this.#deps
     const { stripe, isPaused } = account
@@ -114,12 +131,18 @@ export class CatchUp {
     this.#failures = hasSucceeded ? null : { stripe, count: (failures?.count ?? 0) + 1, at: clock.now() }
   }
 
-  /** Resolves with the number of rebuilt orders, once a run that began after the call is complete. */
+  /**
+   * Catches up with Stripe, and resolves with the number of rebuilt orders. If a run is already in progress, it may
+   * have missed something recent, so this waits for the next one.
+   */
   run(): Promise<number> {
     return this.#running.run()
   }
 
-  /** A paused shop has an alert of its own. */
+  /**
+   * Updates `#closedAt`, and returns how long checkout has been closed for the catch-up. While the shop is paused, this
+   * returns 0, because another alert already says why checkout is closed.
+   */
   #trackClosedMs(): number {
     const { account, clock } = this.#deps
     this.#closedAt = this.isDone || account.isPaused ? null : (this.#closedAt ?? clock.now())
@@ -130,20 +153,25 @@ export class CatchUp {
     const { account, orders, positions, settler, feed, rebuilder, testOrders, wallClock } = this.#deps
     const stripe = requireStripe(account)
 
-    // Without the positions, archived orders would look lost.
+    // A restore with `--since` leaves out old orders on purpose, and `positions` says which. Until it's loaded, those
+    // orders would look lost, and would be rebuilt.
     if (!positions.isLoaded) throw new BazaarError('NO_QUORUM', "this server hasn't reached the order log yet")
     await testOrders.voidIfDue()
 
-    // The orders are read before Stripe, so a cart whose session isn't listed as open has really ended.
+    // The orders are read before Stripe's open sessions. The other way around, a checkout that began in between would
+    // have an order but no open session, and would look as if it had ended.
     const activeOrders: LoggedOrder[] = []
     for await (const order of orders.listActive()) activeOrders.push(order)
 
-    // Open sessions go first: one that is paid just before it expires is then found among the completed ones.
+    // A buyer may pay an open session just before the shop expires it. The open sessions are handled first, so that the
+    // search for lost payments still finds that payment.
     const openIds = await this.#checkOpenSessions(stripe)
     const lost = await this.#findLostPayments(stripe)
     const hasLoss = lost.length > 0
 
-    // A lost order may need the items of a cart that has ended since, or of an order that was refunded.
+    // Rebuilding a lost order takes stock, which the log may still show as taken by a cart that was abandoned since, or
+    // by an order that was refunded since. So the existing orders are brought up to date first, which releases those
+    // items.
     await this.#skipNumbers(lost)
     if (hasLoss) await feed.drain()
     await settleConcurrently(activeOrders, async listed => {
@@ -152,7 +180,8 @@ export class CatchUp {
       if (order !== null && mayHaveEnded(order, openIds, wallClock())) await settler.settle(order.number)
     })
 
-    // Oldest first, so that after a crash, the orders that are still missing are newer than all that the log has.
+    // The oldest order is rebuilt first. The search stops at the newest payment that has an order, so if a newer one
+    // were rebuilt first and the server then crashed, the next search would miss the older ones.
     let rebuiltCount = 0
     for (const { id } of lost.reverse()) {
       if (await rebuilder.rebuild(id, stripe)) rebuiltCount++
@@ -163,7 +192,10 @@ export class CatchUp {
     return rebuiltCount
   }
 
-  /** Expires those without an order, so that nobody pays for items that aren't reserved. Returns all ids. */
+  /**
+   * Expires this shop's open sessions that have no order, so that nobody pays for items that aren't reserved. Returns
+   * the ids of all sessions that were open, including the ones that it expired.
+   */
   async #checkOpenSessions(stripe: StripeGateway): Promise<Set<string>> {
     const ids = new Set<string>()
     const orphans: CheckoutSession[] = []
@@ -179,8 +211,10 @@ export class CatchUp {
   }
 
   /**
-   * A cart may be waiting for this session: another server is about to log it, or crashed before it could, and the
-   * buyer's retry will get it. So it is logged here instead of expired. Returns whether the session has an order.
+   * Returns whether an open session has an order, after trying to attach it to the reserved cart that it names.
+   *
+   * A cart can lack its session because another server is about to save it, or crashed before it could. The buyer is
+   * about to be sent to that session, or will be on a retry, so it must not be expired.
    */
   async #findOrAttachOrder({ id, isTest, metadata, needsAddress }: CheckoutSession): Promise<boolean> {
     const { orders } = this.#deps
@@ -196,7 +230,10 @@ export class CatchUp {
     return (await orders.findByStripeId(id)) !== null
   }
 
-  /** Newest first. Whatever the log has lost is newer than what it has, so the search needs no saved position. */
+  /**
+   * Returns this shop's completed sessions that have no order, newest first. A restore loses only the newest orders, so
+   * the search can stop shortly after it reaches a session that the shop knows.
+   */
   async #findLostPayments(stripe: StripeGateway): Promise<CheckoutSession[]> {
     const { orders, rebuilder, getAuditStart } = this.#deps
     const auditStart = getAuditStart()
@@ -219,24 +256,34 @@ export class CatchUp {
     return lost
   }
 
-  /** After a snapshot, the log would issue the numbers of lost orders again. */
+  /**
+   * Makes new orders get higher numbers than the lost orders of these sessions had. A shop that was restored from a
+   * disk snapshot doesn't know that it lost orders, and would otherwise use their numbers again.
+   */
   async #skipNumbers(sessions: readonly CheckoutSession[]): Promise<void> {
     const highest = sessions.reduce((number, session) => Math.max(number, getOrderNumber(session)), 0)
     if (highest > 0) await this.#deps.orders.skipPast(highest)
   }
 }
 
-/** Only a full read tells a failed debit from a pending one. */
+/**
+ * Whether the session's bank debit has failed. Stripe's list of sessions shows a failed debit as still processing, so
+ * this reads the payment itself.
+ */
 async function isFailedDebit({ id, status }: CheckoutSession, stripe: StripeGateway): Promise<boolean> {
   return status === 'processing' && (await stripe.readPayment(id, false))?.session.status === 'failed'
 }
 
-/** A debit's outcome comes as an event, unless the shop was off for longer than Stripe keeps those. */
+/**
+ * Whether an unpaid order's checkout may have ended without the shop noticing. That is so if its session is no longer
+ * open at Stripe, or if its bank debit has outlasted the reservation. A more recent debit needs no check, because
+ * Stripe still has the event with its outcome.
+ */
 function mayHaveEnded({ payment, until }: StoreOrder, openIds: ReadonlySet<string>, now: number): boolean {
   return payment.status === 'open' ? !openIds.has(payment.sessionId) : payment.status === 'processing' && until <= now
 }
 
-/** 0 if the metadata was edited in Stripe and no longer has one. */
+/** Returns the order number in a session's metadata, or 0 if someone has removed or garbled it in Stripe. */
 function getOrderNumber({ metadata }: Pick<CheckoutSession, 'metadata'>): number {
   return /^\d{1,12}$/.test(metadata.order ?? '') ? Number(metadata.order) : 0
 }

@@ -12,23 +12,32 @@ import type { CheckoutSession } from '../stripe/types.ts'
 import type { PaymentBasics } from './basics.ts'
 import type { StoreOrder } from './settlement-types.ts'
 
-/** The most buyers that wait in memory after a failed write. Reconciliation finds the others within a day. */
+/**
+ * The most buyers whose details are kept in memory for a retry after saving them has failed. Any others are saved by
+ * the next daily reconciliation.
+ */
 const maxUnsavedBuyers = 2000
 
-/** The pause before those writes are tried again. */
+/** The pause between tries to save the buyers whose details couldn't be saved. */
 const saveRetryMs = 5000
 
-/** How many sessions that Stripe doesn't have are remembered, so that opening their orders costs no further reads. */
+/**
+ * If Stripe has no buyer for a session, the shop remembers that, so that it doesn't ask again each time staff open the
+ * order. This is the most sessions that it remembers.
+ */
 const maxMissingSessions = 2000
 
 export type CheckoutImportDeps = PaymentBasics<'account' | 'orders' | 'buyers' | 'wallClock' | 'warn'>
 
-/** Copies the buyers of completed Checkout Sessions into the directory. */
+/** Copies each buyer's name, address and other details from a completed Checkout Session into the `BuyerDirectory`. */
 export class CheckoutImport {
   readonly #deps: CheckoutImportDeps
-  /** By order number. */
+  /** The buyers' details that couldn't be saved and are waiting for a retry, by order number. */
   readonly #unsaved = new Map<number, CheckoutDetails>()
-  /** Each with the connection that asked, since another key may find it. */
+  /**
+   * The sessions for which Stripe had no buyer, by id, each with the gateway that asked. A new API key comes with a new
+   * gateway and may find the session, so an entry counts only for its own gateway.
+   */
   readonly #missingSessions = new LRUCache<string, StripeGateway>({ max: maxMissingSessions })
   #retriedAt = Number.NEGATIVE_INFINITY
 
@@ -37,8 +46,11 @@ export class CheckoutImport {
   }
 
   /**
-   * Call this before logging the session's payment. A crash in between then leaves an unpaid order, which is settled
-   * again, and never a paid order without a buyer. A failed write, as on a full disk, doesn't hold up the payment.
+   * Saves the buyer of a completed session. If the write fails, as on a full disk, it's retried later, and this doesn't
+   * throw, so the payment can still be recorded.
+   *
+   * Call this before recording the payment. A crash in between then leaves an unpaid order, which will be settled
+   * again. The other way around, it would leave a paid order without a buyer.
    */
   async save({ number, payment }: StoreOrder, session: CheckoutSession): Promise<void> {
     if (!isCompleted(session) || payment.isVoid) return
@@ -66,7 +78,12 @@ export class CheckoutImport {
     await Promise.all(saves)
   }
 
-  /** Returns an order's buyer, and asks Stripe if the backfill hasn't reached the order. @throws StripeError */
+  /**
+   * Returns an order's buyer. If the details aren't saved yet, as for an order from an older release that
+   * `BuyerBackfill` hasn't reached, this fetches them from Stripe.
+   *
+   * @throws StripeError
+   */
   async getOrFetch(number: number): Promise<BuyerRecord | null> {
     const { buyers, orders } = this.#deps
     const saved = await buyers.get(number)
@@ -76,7 +93,8 @@ export class CheckoutImport {
     const details = this.#unsaved.get(number) ?? (order && (await this.#fetch(order)))
     if (!details) return saved
 
-    // While records can't be written, as during an upgrade, staff must still be able to ship.
+    // Saving the details may have failed, as it does during an upgrade. Staff still need the address to ship the order,
+    // so the unsaved details are returned in that case.
     const record = await buyers.get(number)
     return record?.isComplete ? record : toBuyerRecord(addCheckout({}, details))
   }
@@ -125,7 +143,10 @@ export function toCheckoutDetails({
   }
 }
 
-/** Stripe leaves out empty values. Undefined for a session of an older release. */
+/**
+ * Reads the delivery and tax terms that the buyer was shown from a session's metadata. Stripe drops empty values, so a
+ * missing text means an empty one. Returns undefined for a session from an older release, which saved no terms.
+ */
 function parseTerms(metadata: CheckoutSession['metadata']): OrderTerms | undefined {
   const { deliveryText = '', taxText = '' } = metadata
   const taxNote = taxNotes.find(note => note === metadata.taxNote)

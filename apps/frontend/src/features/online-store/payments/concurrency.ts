@@ -1,6 +1,9 @@
 import pMap from 'p-map'
 
-/** How many orders a background job settles at once. The rate limiter spaces out their requests anyway. */
+/**
+ * How many orders a background job settles at once. More wouldn't be faster, because requests to Stripe are rate
+ * limited.
+ */
 const maxConcurrentSettlements = 20
 
 export async function settleConcurrently<Item>(

@@ -9,32 +9,49 @@ import type { OrderRebuilder } from './order-rebuilder.ts'
 import { requireStripe } from './payment-account.ts'
 import type { Settler } from './settler.ts'
 
-/** The unit of the durations below. */
 const minuteMs = 60_000
 
-/** The pause between polls: while a buyer is probably paying, while any session is open, and otherwise. */
+/**
+ * The pause between polls. `paying` applies while a buyer is probably on Stripe's payment page, `open` while any
+ * session is still open, and `idle` the rest of the time.
+ */
 const pollIntervalsMs = { paying: 5000, open: 30_000, idle: 15 * minuteMs }
 
-/** A buyer is probably paying during this time after the checkout began. */
+/** For this long after a checkout begins, the buyer is assumed to be on Stripe's payment page. */
 const payingMs = 5 * minuteMs
 
-/** Each poll starts this long before the cursor, because an event may appear late. */
+/**
+ * Stripe may list an event some time after it was created. So each poll goes back this much further than the newest
+ * event that has been handled.
+ */
 const overlapMs = 5 * minuteMs
 
-/** How many ids of handled events are remembered. Forgetting one costs a read. */
+/**
+ * How many ids of handled events are remembered. If a forgotten event comes up again, its order is just settled again,
+ * which costs one read from Stripe.
+ */
 const maxSeenEvents = 20_000
 
-/** The most payments that wait for a retry. With more, the cursor stays where it is, so that none is lost. */
+/**
+ * The most payments that are saved for a retry after their orders couldn't be updated. If more fail in one poll, the
+ * cursor doesn't advance, so the next poll gets the same events again.
+ */
 const maxRetries = 500
 
 interface FeedState {
-  /** When Stripe created the newest event that is handled or queued, in ms since 1970. 0 before the first. */
+  /**
+   * How far the events have been read: the time at which Stripe created the newest one, in ms since 1970. It's 0 until
+   * there has been an event.
+   */
   readonly cursor: number
   /** The sessions and PaymentIntents whose orders couldn't be updated. */
   readonly retries: readonly Subject[]
-  /** The API key that the cursor is for. Older releases don't save it. */
+  /** The id of the API key with which the cursor was saved. Older releases don't save it. */
   readonly keyId?: string
-  /** Older releases don't save this. They moved the cursor by the server's clock, so it may have skipped events. */
+  /**
+   * Marks a cursor that holds a time from Stripe. Older releases used the server's clock, which may have been ahead and
+   * skipped events, so a cursor without this mark is ignored.
+   */
   readonly isStripeTime?: true
 }
 
@@ -63,7 +80,10 @@ export class StripeEventFeed {
     this.#state = new SharedValue<FeedState>(deps.records, recordPaths.stripeFeed, { cursor: 0, retries: [] })
   }
 
-  /** A poll in the future means that the clock was set back. */
+  /**
+   * Whether `intervalMs` has passed since the last poll. A poll is also due if the clock has been set back to before
+   * it.
+   */
   isPollDue(intervalMs: number): boolean {
     const elapsedMs = this.#deps.wallClock() - this.#polledAt
     return elapsedMs >= intervalMs || elapsedMs < 0
@@ -78,8 +98,8 @@ export class StripeEventFeed {
     const stripe = requireStripe(this.#deps.account)
     this.#polledAt = this.#deps.wallClock()
 
-    // Another key may be for another account or mode, whose events say nothing about this one's.
-    // Without a cursor, the poll covers all events that Stripe still has, which are those of 30 days.
+    // After the API key has changed, the saved cursor is ignored, because the new key may be for another account or
+    // mode, with events that the shop has never seen. The poll then covers all 30 days of events that Stripe keeps.
     const { cursor: savedCursor, retries, keyId, isStripeTime } = this.#state.get()
     const cursor = isStripeTime && keyId === stripe.keyId ? savedCursor : 0
     const events = await this.#fetchNewEvents(stripe, cursor - overlapMs)
@@ -99,7 +119,10 @@ export class StripeEventFeed {
     for (const { id } of events) this.#seenEventIds.set(id, true)
   }
 
-  /** Stops at a page without news, or each poll after a flash sale would read the same pages again. */
+  /**
+   * Returns the events after `since` that haven't been handled yet, newest first. It stops at the first page that has
+   * only handled events. Polls overlap, so after a burst of sales, each would otherwise read the same pages again.
+   */
   async #fetchNewEvents(stripe: StripeGateway, since: number): Promise<PaymentEvent[]> {
     const events: PaymentEvent[] = []
     for await (const page of stripe.listEventPages(since)) {
@@ -111,7 +134,10 @@ export class StripeEventFeed {
     return events
   }
 
-  /** Null for a session that another shop or program has opened on the same account. */
+  /**
+   * Returns the session or PaymentIntent that an event is about. Returns null if it's about a session that another shop
+   * or program opened on the same Stripe account.
+   */
   #getSubject({ sessionId, intentId, shopTag }: PaymentEvent): Subject | null {
     if (intentId !== null) return { stripeId: intentId, isSession: false }
 
@@ -119,7 +145,7 @@ export class StripeEventFeed {
     return isOwnSession ? { stripeId: sessionId, isSession: true } : null
   }
 
-  /** Returns the subjects that failed. */
+  /** Settles the order of each session or PaymentIntent, and returns the ones for which that failed. */
   async #settleAll(subjects: readonly Subject[]): Promise<Subject[]> {
     const failed: Subject[] = []
 
@@ -139,10 +165,13 @@ export class StripeEventFeed {
     const { orders, settler, rebuilder, isCaughtUp } = this.#deps
     const order = await orders.findByStripeId(stripeId)
 
-    // Catching up stops at the newest order that it finds in the log, so one that was rebuilt here would hide others.
+    // A session without an order may be a lost payment, but it isn't rebuilt here until `CatchUp` has finished. That
+    // search stops at the newest payment that has an order, so rebuilding this one first would hide older lost
+    // payments.
     if (order === null) return isSession && !isCaughtUp() ? undefined : rebuilder.handleUnknownId(stripeId, isSession)
 
-    // A session's own events only say that it was paid, which the returning buyer may have told the shop already.
+    // An event about a session can only tell the shop how the checkout ended. If the order is already paid, usually
+    // because the buyer has returned to the shop, there is nothing new to read from Stripe.
     const isKnown = isSession && order.payment.status === 'paid'
     if (!isKnown) await settler.settle(order.number)
   }
@@ -156,6 +185,6 @@ export function getPollIntervalMs(
   if (!hasSpareReads) return pollIntervalsMs.idle
   if (openOrders.some(({ created }) => now - created < payingMs)) return pollIntervalsMs.paying
 
-  // Polling is also how the store notices that an outage has ended.
+  // While Stripe is unreachable, even an idle store polls often, because a successful poll is what ends the alert.
   return openOrders.length > 0 || isUnreachable ? pollIntervalsMs.open : pollIntervalsMs.idle
 }

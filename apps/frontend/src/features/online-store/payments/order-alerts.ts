@@ -12,22 +12,26 @@ import { isRefundAttemptStale } from './refund-settlement.ts'
 import type { StoreOrder } from './settlement-types.ts'
 
 /**
- * The alerts follow from the order itself, so each goes away with its cause. The shop has asked Stripe about the
- * reservations that were overdue at `checkedAt`.
+ * Returns an order's alerts. They're derived from the order and not stored, so each disappears with its cause.
+ *
+ * `checkedAt` is when the shop last asked Stripe about overdue reservations. A reservation that became overdue after
+ * that raises no alert yet, because the next check will probably resolve it.
  */
 export function getOrderAlerts(order: StoreOrder, now: number, checkedAt = now): Alert[] {
   const { number, state, until, payment, updated } = order
   const { dispute, failedRefund, refundAttempt, mismatch } = payment
   const alerts: Alert[] = []
 
-  // Older releases didn't record when a dispute began.
+  // A dispute from an older release has a `since` of 0, so its alert uses the time of the order's last change.
   const add = (kind: Alert['kind'], since: number, details: Omit<Alert, 'kind' | 'since'>) =>
     alerts.push({ kind, order: number, since: toIso(since || updated), ...details })
 
-  // A pending bank debit can't be refunded yet.
+  // A withdrawal's alert asks the seller to refund the order. A pending bank debit can't be refunded yet, so the alert
+  // waits until the order is paid.
   const isPaid = payment.status === 'paid' || payment.status === 'paidOutside'
   if (isPaid && hasOpenWithdrawal(order)) {
-    // Clients of older releases could write any text here.
+    // In older releases, API clients could write any text as the time of a withdrawal. If it isn't a valid date, the
+    // time of the order's last change is used.
     const withdrawnAt = getRefundPeriodStart(payment) || updated
     add('withdrawal', withdrawnAt, describeWithdrawal(order, withdrawnAt))
   }
@@ -71,7 +75,8 @@ function describeWithdrawal(order: StoreOrder, withdrawnAt: number): Omit<Alert,
   const { number, packed, payment } = order
   const deadline = toIso(withdrawnAt + withdrawalRefundMs)
 
-  // The buyer names the items in free text, so only the seller can tell the amount.
+  // In a partial withdrawal, the buyer names the items in free text. The shop can't work out what they cost, so this
+  // alert has no amount.
   if (isPartlyWithdrawn(payment)) {
     const fix = `Refund the items that they named by ${deadline.slice(0, 10)}, or mark the withdrawal as resolved.`
     return { cause: 'partial', deadline, message: `The customer withdrew from part of order ${number}. ${fix}` }

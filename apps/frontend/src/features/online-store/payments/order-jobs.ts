@@ -18,16 +18,25 @@ import { type Settler, withDeadline } from './settler.ts'
 import { withPayment } from './store-orders.ts'
 import type { TestOrders } from './test-orders.ts'
 
-/** An order without a session after this long was left behind by a crash. In a rush, opening one takes minutes. */
+/**
+ * If a reserved cart still has no Checkout Session after this long, the server that was opening one must have crashed,
+ * and the cart is canceled. The limit is generous because opening a session can take minutes during a rush.
+ */
 const maxOpeningMs = 5 * 60_000
 
-/** How long the alert about a late payment stays. The seller has nothing to resolve that would end it. */
+/**
+ * How long the seller sees the alert that a payment came too late and is being refunded. The shop sends that refund by
+ * itself, so no action of the seller's would end the alert.
+ */
 const latePaymentNoticeMs = 7 * dayMs
 
-/** The pauses before an order is tried again while its work is unfinished. Each try costs a read. */
+/** The pauses between tries while an order's work remains unfinished. They grow, because each try reads from Stripe. */
 const retryBackoff = { initialMs: 2000, maxMs: 10 * 60_000 }
 
-/** The pauses once reads are scarce, so that orders that can never be finished don't use up the allowance. */
+/**
+ * The longer pauses that apply when the shop is running out of Stripe reads (see `ReadAllowance`). Otherwise, orders
+ * whose work keeps failing could use up the rest.
+ */
 const sparingRetryBackoff = { ...retryBackoff, maxMs: 6 * 60 * 60_000 }
 
 export interface OrderJobsDeps
@@ -36,12 +45,18 @@ export interface OrderJobsDeps
   readonly testOrders: TestOrders
 }
 
-/** The job runner's work on single orders: enforcing deadlines, sending refunds, and finishing what a crash left. */
+/**
+ * The background work on individual orders, which only one server does at a time. It expires overdue sessions, sends
+ * requested refunds, and cancels the carts that a crash left without a session.
+ */
 export class OrderJobs {
   readonly #deps: OrderJobsDeps
-  /** The orders that were tried in their current version, by number. */
+  /**
+   * The tries so far for each order, by order number. `index` is the version of the order that was tried, and the count
+   * starts over when that changes.
+   */
   #attempts = new Map<number, { index: number; count: number; triedAt: number }>()
-  /** When each active order was first seen, on the timers' clock, by number. */
+  /** When this server first saw each active order, by order number. The times are from `clock.now()`. */
   #firstSeenAt = new Map<number, number>()
   /** When the last complete run began, in ms since 1970. */
   checkedAt = 0
@@ -50,7 +65,9 @@ export class OrderJobs {
     this.#deps = deps
   }
 
-  /** `activeOrders` are all orders for which `isPaymentActive` holds. */
+  /**
+   * Does the work that is due. Pass every order that has unfinished payment work or an alert (see `isPaymentActive`).
+   */
   async runOnce(activeOrders: readonly LoggedOrder[]): Promise<void> {
     const startedAt = this.#deps.wallClock()
     const seenAt = this.#deps.clock.now()
@@ -92,19 +109,26 @@ export class OrderJobs {
       return this.#needsSettling(order) ? () => settler.settle(order.number) : null
     }
 
-    // This checkout was being opened with the test key while the store went live.
+    // The order and the API key are from different modes. An unpaid test order is left over from a checkout that began
+    // just as the store went live. The live key can't see its session, so the order is voided.
     const isUnpaidTestOrder = isTest && (status === 'open' || status === 'processing')
     return isUnpaidTestOrder ? () => testOrders.voidOrder(order.number) : null
   }
 
-  /** An order that is dated in the future may be old, or brand new if this server's clock is behind the leader's. */
+  /**
+   * Returns how old an order is. If a wrong clock has put its creation time in the future, that time says nothing about
+   * its age. So the order counts as at least as old as the time for which this server has been seeing it.
+   */
   #getAgeMs({ number, created }: LoggedOrder): number {
     const { clock, wallClock } = this.#deps
     const watchedMs = clock.now() - (this.#firstSeenAt.get(number) ?? clock.now())
     return Math.max(wallClock() - created, watchedMs)
   }
 
-  /** A clock that was ahead set such a deadline, which would keep an abandoned cart's items reserved. */
+  /**
+   * Whether an open session's deadline is further away than any setting allows. That happens if it was set while the
+   * clock was ahead. Unless it's corrected, an abandoned cart keeps its items reserved until then.
+   */
   #hasImpossibleDeadline({ payment: { status, deadline = 0 } }: StoreOrder): boolean {
     const { account, wallClock } = this.#deps
     const maxWindowMs = Math.max(account.paymentWindowMs, maxPayMinutes * 60_000)
@@ -121,12 +145,15 @@ export class OrderJobs {
     const hasRefundToSend =
       (refundRequest ?? refundAttempt) !== undefined && !isRefundAttemptStale(order.payment, wallClock())
 
-    // Older releases never closed a dispute.
+    // Older releases recorded that a dispute began, but never that it ended, so Stripe is asked about such an order. It
+    // can be recognized by its missing `amount`, which settling it fills in.
     const hasLegacyDispute = dispute !== undefined && amount === undefined
     return hasRefundToSend || hasLegacyDispute
   }
 
-  /** Returns false while the order has to wait after an earlier try. */
+  /**
+   * Counts a new try for the order and returns true, or returns false if the pause after its last try isn't over yet.
+   */
   #beginAttempt({ number, index }: LoggedOrder): boolean {
     const now = this.#deps.wallClock()
     const previous = this.#attempts.get(number)

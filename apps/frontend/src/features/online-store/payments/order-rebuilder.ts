@@ -12,13 +12,21 @@ import { bookAdjustments, debitReservationSeconds, describeCharge, describeLines
 import type { Settler } from './settler.ts'
 import { isRejection, type RebuiltOrder } from './store-orders.ts'
 
-/** The most lost payments that are listed. Reconciliation finds the others again once these are resolved. */
+/**
+ * The most payments that are remembered as having lost their orders, each with an alert. If there are more,
+ * reconciliation finds the rest again once these are resolved.
+ */
 const maxLostPayments = 200
 
-/** If the live key can't see a lost payment for this long, the store has moved to another Stripe account for good. */
+/**
+ * If the live API key can't find a lost payment for this long, the shop assumes that the store has moved to another
+ * Stripe account for good, and drops the payment's alert.
+ */
 const maxUnseenMs = 30 * dayMs
 
-/** The most characters of a rebuilt order's warning, which every later log entry of the order repeats. */
+/**
+ * The most characters in a rebuilt order's warning. It's limited because every later log entry of the order repeats it.
+ */
 const maxWarningLength = 4000
 
 /** A payment whose order was lost and couldn't be rebuilt. */
@@ -30,7 +38,7 @@ interface LostPayment {
   readonly amount?: number
   /** The names of its products. */
   readonly names?: readonly string[]
-  /** When the live key stopped finding it at Stripe. Cleared once the payment is found again. */
+  /** Since when the live API key has been unable to find this payment at Stripe. Cleared if it's found again. */
   readonly unseenSince?: number
 }
 
@@ -39,7 +47,10 @@ export interface OrderRebuilderDeps
   readonly settler: Settler
 }
 
-/** Recreates lost orders from Stripe: those that were paid, and those with a pending bank debit. */
+/**
+ * Recreates orders that the log has lost, as after a restore from a backup, from their sessions at Stripe. It does so
+ * for orders that were paid or have a pending bank debit.
+ */
 export class OrderRebuilder {
   readonly #deps: OrderRebuilderDeps
   readonly #lostPayments: SharedValue<LostPayment[]>
@@ -66,43 +77,59 @@ export class OrderRebuilder {
     return this.#lostPayments.get().map(({ sessionId }) => sessionId)
   }
 
-  /** Whether a product's stock may include units that were paid for, but whose order couldn't be rebuilt. */
+  /**
+   * Whether someone may have paid for this product in a lost order that couldn't be rebuilt. Checkout doesn't sell such
+   * a product. If the list of lost payments is full, some may be missing from it, so this is true for every product.
+   */
   isOwed(name: string): boolean {
     const payments = this.#lostPayments.get()
     return payments.length >= maxLostPayments || payments.some(({ names }) => names?.includes(name))
   }
 
-  /** Whether this shop opened the session, and should have its order. A session without a tag could be anyone's. */
+  /**
+   * Whether this shop opened the session, and so should have an order for it. A session without a shop tag in its
+   * metadata could be from any program on the Stripe account, so it doesn't count.
+   */
   expectsOrder({ metadata, createdAt }: CheckoutSession): boolean {
     const { account, positions } = this.#deps
     const { since, lastOrder = Number.POSITIVE_INFINITY } = positions.archive ?? {}
 
-    // What `restore --since` left out is missing on purpose, but its date can be later than the backup. The date is in
-    // the shop's time zone, so this takes the latest moment at which it begins anywhere.
+    // `restore --since DATE` leaves out older orders on purpose, and those must not be rebuilt. But if the backup is
+    // older than DATE, the orders between the two were really lost. Their numbers are above `lastOrder`, which tells
+    // them apart. DATE is in the shop's time zone, so this uses UTC-12, where the day begins last.
     const isOld = since !== undefined && createdAt < Date.parse(`${since}T00:00-12:00`)
     const isArchived = isOld && Number(metadata.order) <= lastOrder
     return metadata.shop !== undefined && account.isOwnShopTag(metadata.shop) && !isArchived
   }
 
-  /** Handles an event about a session or PaymentIntent that no order has. Other shops' payments cost no read. */
+  /**
+   * Handles an event about a session or PaymentIntent that belongs to no order. It tries to rebuild the order if the
+   * session is this shop's, or the PaymentIntent is a known lost payment. Anything else is ignored without asking
+   * Stripe.
+   */
   async handleUnknownId(stripeId: string, isOwnSession: boolean): Promise<void> {
     const lostPayment = this.#lostPayments.get().find(({ intentId }) => intentId === stripeId)
     const sessionId = isOwnSession ? stripeId : lostPayment?.sessionId
     if (sessionId !== undefined) await this.rebuild(sessionId)
   }
 
-  /** Returns whether it created an order. If it can't, the seller gets an alert; it never refunds by itself. */
+  /**
+   * Rebuilds the order of a session, and returns whether it created one. If the order is missing and can't be rebuilt,
+   * as when its items are sold out, the seller gets an alert. The payment isn't refunded automatically.
+   */
   async rebuild(sessionId: string, stripe: StripeGateway = requireStripe(this.#deps.account)): Promise<boolean> {
     const { account, orders, settler, positions, wallClock } = this.#deps
     const snapshot = await stripe.readPayment(sessionId, false)
 
-    // A missing payment is still owed, because the key may be a test key or another account's.
+    // If Stripe can't find the session, the API key may be a test key or another account's. The buyer may still be
+    // waiting for the order, so the payment isn't simply forgotten.
     if (snapshot === null) {
       if (!stripe.isTest) await this.#markUnseen(sessionId)
       return false
     }
 
-    // This server is about to restart. Until it has caught up again, a rebuilt order would hide older losses.
+    // If the database has just lost data, this server is about to restart and run `CatchUp`. That search stops at the
+    // newest payment that has an order, so rebuilding this one now would hide older lost payments.
     if (await positions.hasNewDataLoss()) throw new BazaarError('NO_QUORUM', 'the database has just lost data')
 
     if (!(await this.#isOrderMissing(snapshot.session))) {
@@ -125,7 +152,10 @@ export class OrderRebuilder {
     }
   }
 
-  /** Notes that the live key can't see a payment. Drops a test payment at once, and a live one after `maxUnseenMs`. */
+  /**
+   * Notes that the live API key can't find a lost payment. A payment from test mode is dropped from the list at once,
+   * and a live one after it has been missing for `maxUnseenMs`.
+   */
   #markUnseen(sessionId: string): Promise<void> {
     const now = this.#deps.wallClock()
 
@@ -140,7 +170,10 @@ export class OrderRebuilder {
     )
   }
 
-  /** Even a refunded payment needs its order, because it belongs in the reports, and its refund can still fail. */
+  /**
+   * Whether the session is a payment or pending debit of this shop's that has no order. That includes a payment that
+   * has been refunded, because it belongs in the reports, and its refund can still fail.
+   */
   async #isOrderMissing(session: CheckoutSession): Promise<boolean> {
     if (!['paid', 'processing'].includes(session.status) || !this.expectsOrder(session)) return false
 
@@ -180,7 +213,10 @@ function hasBuyerMoneyBack({ session, disputes }: PaymentSnapshot): boolean {
   return session.total > 0 && session.refunded + chargedBack >= session.total
 }
 
-/** Uses the prices that the buyer paid. Null if the session doesn't name its products. */
+/**
+ * Builds an order from a session, with the prices that the buyer paid and not today's. Returns null if the session
+ * doesn't name its products, as in older releases.
+ */
 function toRebuiltOrder(snapshot: PaymentSnapshot, currency: string, now: number): RebuiltOrder | null {
   const { session } = snapshot
   const { order: oldNumber = '', delivery } = session.metadata
@@ -204,7 +240,8 @@ function toRebuiltOrder(snapshot: PaymentSnapshot, currency: string, now: number
     mismatch: { message, since: now },
   }
 
-  // The rest is booked when the debit arrives, as for any other order.
+  // While a bank debit is pending, the order only reserves its items. Its amount, discount and tax are recorded when
+  // the money arrives, as for any other order.
   if (session.status === 'processing') {
     return { ...order, extras: shipping, hold: debitReservationSeconds, payment: { ...payment, status: 'processing' } }
   }

@@ -8,10 +8,16 @@ export interface PaymentAccount {
   readonly currency: string
   /** How long a buyer has to pay. */
   readonly paymentWindowMs: number
-  /** True if the shop is a copy that its owner hasn't confirmed. It must then leave Stripe alone. */
+  /**
+   * True if the shop was restored or copied, and its owner hasn't confirmed yet that the original is gone. The original
+   * may still be using the Stripe account, so a paused shop must not call Stripe.
+   */
   readonly isPaused: boolean
   readonly sendsEmail: boolean
-  /** Whether a session with this shop tag is ours. Several shops may share one Stripe account. */
+  /**
+   * Several shops may share one Stripe account, so each puts a tag in the metadata of its Checkout Sessions. Returns
+   * whether a tag is this shop's.
+   */
   isOwnShopTag(shopTag: string): boolean
 }
 

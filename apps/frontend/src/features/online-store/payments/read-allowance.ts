@@ -3,10 +3,13 @@ import { SharedValue, type ValueRecords } from '../storage/shared-value.ts'
 import type { StripePermission } from '../stripe/gateway.ts'
 import type { StripeError } from '../stripe/types.ts'
 
-/** Stripe allows 500 reads per sale, and at least 10,000, within any 30 days. */
+/** Within any 30 days, Stripe allows an account 500 read requests for each sale, or 10,000 if that is more. */
 const allowance = { windowDays: 30, minReads: 10_000, readsPerSale: 500 }
 
-/** Optional reads stop at this share of the allowance, which leaves the rest for the reads that payments depend on. */
+/**
+ * Once this share of the allowance is used, the shop stops making optional reads, such as frequent polls. That leaves
+ * the rest for the reads that payments depend on.
+ */
 const optionalShare = 0.5
 
 /** The counts are saved after this many reads, so that a crash forgets only a few. */
@@ -19,10 +22,10 @@ interface Usage {
 
 const noUsage: Usage = { reads: 0, sales: 0 }
 
-/** Counts the reads that all of the shop's servers send to Stripe. */
+/** Counts the read requests that all of the shop's servers send to Stripe, to stay within the number that it allows. */
 export class ReadAllowance {
   readonly #wallClock: () => number
-  /** By the number of days since 1970. */
+  /** The reads and sales of each day. The key is the number of days since 1970. */
   readonly #usageByDay: SharedValue<Record<string, Usage>>
   #unsaved = noUsage
 
@@ -31,11 +34,13 @@ export class ReadAllowance {
     this.#usageByDay = new SharedValue(records, recordPaths.stripeUsage, {})
   }
 
-  /** Whether the store can afford reads that only make it notice a payment sooner. */
+  /** Whether enough of the allowance is left for optional reads, such as polling often to notice a payment sooner. */
   get hasSpareReads(): boolean {
     const newestFirst = Object.values(this.#dropOldDays(this.#usageByDay.get())).reverse()
 
-    // A sale pays only for the reads up to its own day, because it leaves the 30 days before any later read does.
+    // An old sale drops out of Stripe's 30 days before newer reads do, so it can't be relied on to cover them. For
+    // example, 100 sales made 29 days ago allow 50,000 reads today, but tomorrow the limit is 10,000 again. So the
+    // reads must be within the limit for every period that ends today: the last day, the last two days, and so on.
     let usage = this.#unsaved
     for (const day of newestFirst) {
       usage = addUsage(usage, day)

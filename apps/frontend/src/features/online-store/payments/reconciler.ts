@@ -13,19 +13,25 @@ import type { StoreOrder } from './settlement-types.ts'
 import type { Settler } from './settler.ts'
 import { withPayment } from './store-orders.ts'
 
-/** Each run covers this long before the previous run, because refunds can fail for 30 days. */
+/**
+ * Each run checks the payments made since this long before the previous run. A refund can still fail after 30 days, so
+ * a payment that was fine last time may have changed.
+ */
 const windowMs = 30 * dayMs
 
-/** The most orders without a payment that are listed. */
+/** The most paid orders that get an alert because Stripe has no payment for them. */
 const maxUnmatchedOrders = 200
 
-/** How many sessions' buyers are saved together, if they are missing. */
+/** While sessions are checked, any missing buyer details are saved in batches of this many sessions. */
 const buyerBatchSize = 100
 
 interface ReconciliationState {
   /** When the last complete run began, in ms since 1970; 0 before the first. */
   readonly reconciledAt: number
-  /** Only older releases set this. They keep checkout closed until a run has cleared it. */
+  /**
+   * Older releases set this after a restore, and keep checkout closed while it's true. This release never sets it, but
+   * runs a reconciliation to clear it.
+   */
   readonly isRecovering: boolean
   /** The paid orders for which Stripe has no payment. */
   readonly unmatched: readonly { readonly order: number; readonly since: number }[]
@@ -39,7 +45,10 @@ export interface ReconcilerDeps extends PaymentBasics<'account' | 'orders' | 're
   readonly rebuilder: OrderRebuilder
 }
 
-/** Checks that every payment has its order and every paid order its payment, and settles the differences. */
+/**
+ * Checks once a day that every payment at Stripe has an order, and that every paid order has a payment at Stripe. It
+ * repairs what it can, and raises an alert for the rest.
+ */
 export class Reconciler {
   readonly #deps: ReconcilerDeps
   readonly #state: SharedValue<ReconciliationState>
@@ -52,7 +61,10 @@ export class Reconciler {
     this.#state = new SharedValue(deps.records, recordPaths.reconciliation, initial)
   }
 
-  /** False while a run is in progress. A run in the future means that the clock was set back. */
+  /**
+   * Whether the daily run should start. It doesn't while another run is in progress, or before the shop has caught up.
+   * If the clock was set back, a last run that is dated a day or more in the future counts as overdue.
+   */
   get isDue(): boolean {
     const { reconciledAt, isRecovering } = this.#state.get()
     if (this.#waitingCount > 0 || !this.#deps.catchUp.isDone) return false
@@ -76,7 +88,10 @@ export class Reconciler {
     }))
   }
 
-  /** Resolves once a run that began after the call is complete. */
+  /**
+   * Runs a reconciliation. If one is already in progress, it may have missed something recent, so this waits for the
+   * next one.
+   */
   async reconcile(): Promise<ReconciliationResult> {
     this.#waitingCount++
     try {
@@ -109,14 +124,18 @@ export class Reconciler {
     return { ...result, rebuilt: result.rebuilt + rebuiltCount }
   }
 
-  /** From Stripe to the shop. Returns the ids of the paid sessions that have an order. */
+  /**
+   * Compares each completed session at Stripe with its order. It settles the orders that differ, and rebuilds the
+   * missing ones. Returns the ids of the paid sessions that have an order, and the counts for the run's result.
+   */
   async #checkSessions(stripe: StripeGateway, since: number) {
     const { orders, settler, rebuilder, account, checkoutImport } = this.#deps
     const sessionIds = new Set<string>()
     const lostIds = new Set<string>()
     const result = { checked: 0, updated: 0, rebuilt: 0 }
 
-    // A server may have failed to save a buyer, and died before it could try again.
+    // A server may have failed to save a buyer's details, and crashed before it could try again. So the buyer of every
+    // checked session is saved here, if it's missing.
     const checked: [StoreOrder, CheckoutSession][] = []
     const saveBuyers = () => Promise.all(checked.splice(0).map(pair => checkoutImport.save(...pair)))
 
@@ -140,8 +159,9 @@ export class Reconciler {
 
     await saveBuyers()
 
-    // The earliest buyers should get the remaining stock. Payments that are too old for Stripe's list go first.
-    // Then come the listed ones, reversed, because Stripe lists the newest first.
+    // There may not be enough stock to rebuild every lost order, so the earliest buyers go first. The oldest are the
+    // lost payments from earlier runs that this run didn't list. The listed ones follow in reverse, because Stripe
+    // lists the newest first.
     const olderIds = rebuilder.lostSessionIds.filter(id => !lostIds.has(id))
     for (const id of [...olderIds, ...[...lostIds].reverse()]) {
       if (await rebuilder.rebuild(id, stripe)) {
@@ -153,7 +173,7 @@ export class Reconciler {
     return { sessionIds, result }
   }
 
-  /** From the shop to Stripe. */
+  /** Returns the numbers of the paid orders for which Stripe has no paid session. `sessionIds` are known to be paid. */
   async #findUnmatchedOrders(stripe: StripeGateway, since: number, sessionIds: ReadonlySet<string>): Promise<number[]> {
     const numbers: number[] = []
 
@@ -162,7 +182,9 @@ export class Reconciler {
       const expectsPayment = payment?.status === 'paid' && payment.isTest === stripe.isTest && !payment.isVoid
       if (!expectsPayment || sessionIds.has(payment.sessionId)) continue
 
-      // The session may have been paid after Stripe listed the others, or be older than its rebuilt order.
+      // A session can be paid and still be missing from `sessionIds`. It may have been paid after the list was read, or
+      // its order may have been rebuilt recently from a session that is too old for the list. So Stripe is asked
+      // directly.
       const snapshot = await stripe.readPayment(payment.sessionId, false)
       if (snapshot?.session.status !== 'paid') numbers.push(listed.number)
       if (numbers.length === maxUnmatchedOrders) break
@@ -172,7 +194,10 @@ export class Reconciler {
   }
 }
 
-/** Compares what Stripe's list shows. Disputes aren't in it, so a disputed payment is always read again. */
+/**
+ * Whether an order agrees with its session, as far as Stripe's list of sessions shows. The list doesn't say how a
+ * dispute or a pending refund has ended, so an order with either never matches, and is read in full.
+ */
 function matchesSession({ payment, refunded = 0 }: StoreOrder, session: CheckoutSession, currency: string): boolean {
   if (payment.isVoid) return true
   if (session.status === 'failed') return payment.status === 'unpaid' || payment.status === 'paidOutside'

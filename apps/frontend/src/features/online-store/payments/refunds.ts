@@ -24,11 +24,17 @@ const refundPollMs = 200
 
 export interface RefundRequest extends RefundParts {
   readonly number: number
-  /** What the buyer should have been refunded in total, including refunds made elsewhere. */
+  /**
+   * What the buyer should have received in all after this refund, including refunds made outside Stripe. For example,
+   * to refund $5 after an earlier $10, pass 15.
+   */
   readonly total: number
   /** Also cancels the order, and restocks its items unless they have been shipped. */
   readonly cancel: boolean
-  /** The seller has checked that an earlier refund, which Stripe never confirmed, didn't happen. */
+  /**
+   * Discards an earlier refund attempt that Stripe never confirmed and that is too old to retry. The seller sets this
+   * after checking in Stripe's Dashboard that the refund didn't happen.
+   */
   readonly release: boolean
   /** The name of the caller's token. */
   readonly by: string | undefined
@@ -39,11 +45,16 @@ export interface RefundRequest extends RefundParts {
 export interface RefundsDeps
   extends PaymentBasics<'account' | 'orders' | 'isJobRunner' | 'wallClock' | 'clock' | 'warn'> {
   readonly settler: Settler
-  /** Ends the wait for a refund early. */
+  /**
+   * Aborted when the server is shutting down and can't wait any longer. Requests then stop waiting for their refunds.
+   */
   readonly shutdownDeadline?: AbortSignal | undefined
 }
 
-/** Takes refund requests on any server. It logs each in its order, and the job runner sends it to Stripe. */
+/**
+ * Handles refund requests, on any server. It only saves a request in its order and waits for the outcome. The server
+ * that runs the background jobs sends the refund to Stripe.
+ */
 export class Refunds {
   readonly #deps: RefundsDeps
 
@@ -53,7 +64,8 @@ export class Refunds {
 
   /** Resolves with the order once Stripe has accepted the refund. Repeating a request is safe. */
   async request(sent: RefundRequest): Promise<StoreOrder> {
-    // Older releases describe a request by its total as it was sent, and a retry may reach another release.
+    // The description that identifies a retry uses the total exactly as it was sent, before floating-point error is
+    // removed. Older releases do the same, so a retry still matches if it reaches a server with another release.
     const description = describeRequest(sent)
     const request = { ...sent, total: snapAmount(sent.total) }
 
@@ -65,7 +77,8 @@ export class Refunds {
       isDone = this.#isDone(current, request)
       if (!isDone) return { ...this.#createRequestUpdate(current, request), request: key && description }
 
-      // This changes nothing, but the leader rejects it if the key belongs to another request.
+      // The order already has this refund, but the caller may have reused an idempotency key from a different request.
+      // Only the leader can tell, so this sends it an update that changes nothing, which it rejects in that case.
       return key === undefined ? null : { payment: current.payment, request: description }
     }
 
@@ -101,13 +114,17 @@ export class Refunds {
     // The shop may have learned of a lost dispute only just now, when it read the payment from Stripe.
     this.#assertNotChargedBack(order, total)
 
-    // Someone else's smaller refund may have cleared `failedRefund`. Less than a cent may be missing from rounding.
+    // This refund may have failed even without a `failedRefund`, because someone else's request can clear that. So the
+    // amounts are compared too. A gap of less than a cent is only rounding: $9.99 satisfies a request for $9.995.
     const issued = sumIssuedRefunds(order)
     const missingCents = sumAmounts([total, -issued]) * 10 ** getRefundDecimals(this.#deps.account.currency)
     if (missingCents >= 1) fail(`only ${issued} of ${total} has been refunded`)
   }
 
-  /** Whether the order already is as the request wants it. A later dispute or failed refund doesn't change that. */
+  /**
+   * Whether the order already has everything that the request asks for, as it does for a retry. Such a request succeeds
+   * even if the payment has been disputed since, or a later refund has failed.
+   */
   #isDone(order: StoreOrder, { total, cancel, release }: RefundRequest): boolean {
     if (cancel && order.state !== 'cancelled') return false
     if (release && isRefundAttemptStale(order.payment, this.#deps.wallClock())) return false
@@ -124,16 +141,20 @@ export class Refunds {
     const { total, cancel, release, by } = request
     this.#validate(order, request)
 
-    // A total that another request asked for just before isn't lowered.
+    // Another request may still be waiting to be sent. The higher total wins, so a request for $10 doesn't lower a
+    // waiting one for $15.
     const earlier = payment.refundRequest
     const refundRequest = earlier !== undefined && earlier.total >= total ? earlier : { total, by }
     const isReleased = release && isRefundAttemptStale(payment, this.#deps.wallClock())
 
-    // A request for more money clears a failed refund, unless it also releases an unconfirmed one.
+    // A request that sends more money takes the place of a failed refund, so the failure is cleared. The exception is a
+    // request that releases an unconfirmed attempt, which leaves the failure for the seller to deal with.
     const replacesFailure = !isReleased && this.#asksForMore(order, total)
 
-    // An older release would also send what staff have paid back. The amount isn't certain until Stripe has been read,
-    // but even a 0 needs the log format that locks such a release out, or else this request is refused.
+    // If staff have paid back $10 in cash, a request for a total of $25 must send only $15, but a server with an older
+    // release would send all $25. Setting `refundedOutside`, even to 0, prevents that: the field needs a newer log
+    // format, so the request is refused while such a server is running. `decideRefund` fills in the real amount once
+    // Stripe has been read.
     const mayFollowOutsideRefund = (order.refunded ?? 0) > (payment.refunded ?? 0)
 
     return {
@@ -177,7 +198,10 @@ export class Refunds {
     this.#assertNotChargedBack(order, total)
   }
 
-  /** What the buyer's bank has taken back can't be refunded too, so the refunds could never reach `total`. */
+  /**
+   * After a lost dispute, the money that the buyer's bank took back can't be refunded as well. For example, if $20 of a
+   * $30 order was charged back, this rejects a `total` above $10.
+   */
   #assertNotChargedBack(order: StoreOrder, total: number): void {
     const { number, state, payment } = order
     const { chargedBack = 0 } = payment
@@ -188,13 +212,16 @@ export class Refunds {
     throw new BazaarError('WRONG_STATE', `order ${number} can't be refunded: ${reason}`, undefined, { state })
   }
 
-  /** Returns the order once no refund is underway, or as it is when the wait is over. */
+  /**
+   * Waits until the order has no refund left to send or confirm, and returns it. After `refundWaitMs`, or at shutdown,
+   * it returns the order even though its refund is still underway.
+   */
   async #waitUntilFinished(requested: StoreOrder): Promise<StoreOrder> {
     const { settler, clock, isJobRunner, shutdownDeadline } = this.#deps
     const { number } = requested
     const deadline = clock.now() + refundWaitMs
 
-    // If this fails, the background job tries again.
+    // If this server runs the background jobs, it sends the refund right away. If that fails, `OrderJobs` tries again.
     const task = new BackgroundTask(`update order ${number}`, this.#deps)
     if (isJobRunner()) void task.attempt(() => settler.settle(number, true))
 
@@ -206,7 +233,10 @@ export class Refunds {
     }
   }
 
-  /** The request is in the log by now, so a failed read must not look like its rejection. */
+  /**
+   * Reads the order again after the refund request was saved. The refund goes ahead even if this read fails, so the
+   * error says that the outcome is unknown. Otherwise, the caller would think that nothing was refunded.
+   */
   async #reload(number: number): Promise<StoreOrder | null> {
     try {
       return await this.#deps.orders.findWithPayment(number)
@@ -224,7 +254,10 @@ function isRefundUnderway({ payment }: StoreOrder): boolean {
   return payment.refundRequest !== undefined || payment.refundAttempt !== undefined
 }
 
-/** The leader compares this to tell a retry from another request with the same key. */
+/**
+ * Summarizes a request as text. When an idempotency key is used again, the leader compares the two summaries to tell a
+ * retry from a different request.
+ */
 function describeRequest({ total, shipping, goodwill, cancel, release }: RefundRequest): string {
   return [total, shipping, goodwill, cancel, release].join(' ')
 }

@@ -1,22 +1,31 @@
 import type { LoggedOrder, OrderPayment, PaymentUpdate } from '@bazaar/contract'
 import type { RefundAttempt } from '../stripe/types.ts'
 
-/** An order together with its payment, which older orders keep in `data`. */
+/**
+ * An online order that has a Checkout Session. `payment` is always set, even for orders from older releases, which
+ * store the payment's details in `data` instead.
+ */
 export type StoreOrder = LoggedOrder & { readonly payment: OrderPayment }
 
 export interface SettlementContext {
-  /** In ms since 1970. */
+  /** The current time, in ms since 1970. */
   readonly now: number
   readonly currency: string
-  /** True once the shop has refused to place this order, usually for lack of stock. */
+  /**
+   * True if the order service has rejected an update during this settlement. Usually, the payment came after the
+   * reservation had ended, and the items were sold out by then.
+   */
   readonly wasRejected: boolean
-  /** Only the job runner sends refunds, so that no two servers refund the same order, and enforces deadlines. */
+  /**
+   * Whether this server is the one that runs the background jobs. Only that server sends refunds, so that no two
+   * servers refund the same order. It is also the only one that enforces payment deadlines.
+   */
   readonly isJobRunner: boolean
-  /** A fresh random id, in case a refund is started. */
+  /** The id to give a refund attempt if this step starts one. Stripe gets it as the idempotency key. */
   readonly newAttemptId: string
 }
 
-/** `by` is the name of the token that the order's history shows for the update. */
+/** The next step in settling an order. `by` names the access token that the order's history credits with an update. */
 export type SettlementAction =
   | { readonly type: 'none' }
   | { readonly type: 'update'; readonly update: PaymentUpdate; readonly by?: string | undefined }

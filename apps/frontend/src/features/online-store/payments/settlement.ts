@@ -12,7 +12,10 @@ import { fromMinorUnits, getOrderAmount, getRefundDecimals, toMinorUnits } from 
 import { decideRefund, syncRefunds } from './refund-settlement.ts'
 import type { SettlementAction, SettlementContext, StoreOrder } from './settlement-types.ts'
 
-/** A bank debit takes up to 14 business days. One that is still pending after this long raises an alert. */
+/**
+ * How long items stay reserved for a pending bank debit, which can take 14 business days. If the debit is still pending
+ * after this long, the seller gets an alert.
+ */
 export const debitReservationSeconds = maxHoldSeconds
 
 /**
@@ -26,7 +29,8 @@ export function decide(
 ): SettlementAction {
   if (order.payment.isVoid) return { type: 'none' }
 
-  // A missing session may be paid all the same, because the API key may now be another account's.
+  // If Stripe can't find the session, the API key may have been replaced with another account's, and the buyer may have
+  // paid all the same. So an order that still reserves its items keeps them.
   if (snapshot === null) return order.state === 'held' ? { type: 'none' } : closeUnpaid(order)
 
   switch (snapshot.session.status) {
@@ -42,7 +46,10 @@ export function decide(
   }
 }
 
-/** Whether the buyer must no longer be able to pay. Only the job runner has the clock that set the deadline. */
+/**
+ * Whether an open session should be expired, because its order no longer reserves the items or the time to pay is over.
+ * Only the job runner checks the time. The deadline was set by its clock, and another server's may be ahead.
+ */
 export function isSessionOverdue(
   { state, payment }: StoreOrder,
   { now, isJobRunner }: Pick<SettlementContext, 'now' | 'isJobRunner'>,
@@ -50,7 +57,10 @@ export function isSessionOverdue(
   return state !== 'held' || (isJobRunner && (payment.deadline ?? Number.POSITIVE_INFINITY) <= now)
 }
 
-/** Takes a test order out of the stock, the shipping list and the reports. */
+/**
+ * Creates the update that voids a test order. Its items go back in stock, and it disappears from the shipping list and
+ * the reports.
+ */
 export function createVoidUpdate({ state, payment }: StoreOrder): PaymentUpdate {
   const voided = { ...payment, isVoid: true as const }
   return state === 'cancelled' ? { payment: voided } : { payment: voided, change: { state: 'cancelled' } }
@@ -59,7 +69,8 @@ export function createVoidUpdate({ state, payment }: StoreOrder): PaymentUpdate 
 function closeUnpaid(order: StoreOrder): SettlementAction {
   const { payment, state } = order
 
-  // A paid session can only go missing if the key is now another account's. Reconciliation reports that.
+  // The order already records how its payment ended, so it stays as it is. If it was paid and Stripe can't find the
+  // session, the API key must now be another account's, and reconciliation raises an alert about that.
   if (payment.status !== 'open' && payment.status !== 'processing') return { type: 'none' }
   if (wasPaid(order)) return { type: 'update', update: { payment: { ...payment, status: 'paidOutside' } } }
 
@@ -85,7 +96,7 @@ function settlePaid(order: StoreOrder, snapshot: PaymentSnapshot, context: Settl
   return context.isJobRunner ? decideRefund(order, context) : { type: 'none' }
 }
 
-/** The first update after Stripe has taken the money. */
+/** Creates the update that records Stripe's payment in the order. Normally, it also places the order. */
 function recordPayment(order: StoreOrder, snapshot: PaymentSnapshot, context: SettlementContext): PaymentUpdate {
   const { session } = snapshot
   const amount = fromMinorUnits(session.total, context.currency)
@@ -94,14 +105,15 @@ function recordPayment(order: StoreOrder, snapshot: PaymentSnapshot, context: Se
   if (wasPaid(order)) return { payment: { ...payment, mismatch: findMismatchInPaidOrder(order, amount, context) } }
   if (order.state !== 'cancelled' && !context.wasRejected) return markAsPaid(order, payment, snapshot, context)
 
-  // The payment came too late, and the items are gone. A shop that went back in time may have confirmed it, though.
+  // The payment arrived after the order was canceled or its items were sold, so the shop refunds it in full. The seller
+  // is asked to check, because a shop that was restored from a backup may have shipped the order before the restore.
   const message = 'It was paid, but its items had been released, so the shop refunds it. Check that it has not shipped.'
   const refund = amount > 0 ? { refundRequest: { total: amount }, mismatch: { message, since: context.now } } : {}
   const change = order.state === 'cancelled' ? undefined : { state: 'cancelled' as const }
   return { payment: { ...payment, ...describeLines(order, snapshot, context.currency), ...refund }, change }
 }
 
-/** The members of a payment that a paid session determines. */
+/** Returns the fields of an order's `payment` that are copied from its paid session. */
 export function describeCharge(
   { intentId, total, tax }: CheckoutSession,
   currency: string,
@@ -150,7 +162,12 @@ function markAsPaid(
   }
 }
 
-/** Adds Stripe's discount and tax to an order's adjustments, and whatever else it takes to match Stripe's total. */
+/**
+ * Returns the order's `extras` with the discount and the tax that Stripe applied, so that the order's total equals what
+ * Stripe charged. For example, a $20 order that was charged $19.80 gets a discount of -$2 and a tax of $1.80. If Stripe
+ * had charged $20 with that discount and tax, the unexplained $0.20 would be added as a "Payment difference", and
+ * returned as `difference`.
+ */
 export function bookAdjustments(
   order: Pick<LoggedOrder, 'lines' | 'extras'>,
   { session, lines }: PaymentSnapshot,
@@ -166,7 +183,13 @@ export function bookAdjustments(
   return { extras: [...(order.extras ?? []), ...adjustments], difference: fromMinorUnits(difference, currency) }
 }
 
-/** Each line's tax and, unless all cost their list price, its total. Empty if the session has other lines. */
+/**
+ * Returns what the buyer paid for each of the order's lines (`lineTotals`), and the tax in that (`lineTaxes`). For
+ * example, a $20 shirt with a $2 discount and $1.80 of added tax has a total of $19.80 and a tax of $1.80.
+ *
+ * The totals are left out if every line cost its list price, and the taxes if Stripe charged no tax. Both are left out
+ * if one of the order's lines isn't in the session with the same name and quantity.
+ */
 export function describeLines(
   order: Pick<LoggedOrder, 'lines'>,
   snapshot: PaymentSnapshot,

@@ -11,19 +11,27 @@ import { decide, isSessionOverdue } from './settlement.ts'
 import type { SettlementContext, StoreOrder } from './settlement-types.ts'
 import { isRejection } from './store-orders.ts'
 
-/** The most steps in one settlement. A late payment with its refund takes seven. */
+/**
+ * The most steps that settling an order may take. For comparison, recording and refunding a late payment takes seven.
+ */
 const maxSettlementSteps = 20
 
-/** The most characters of Stripe's reason that go into the order log. */
+/** When Stripe rejects a refund, at most this many characters of its reason are saved in the order. */
 const maxReasonLength = 300
 
 export interface SettlerDeps extends PaymentBasics<'account' | 'orders' | 'isJobRunner' | 'wallClock' | 'clock'> {
   readonly checkoutImport: Pick<CheckoutImport, 'save'>
-  /** Called after each settlement that has read a session. `isNewSale` is true if it has recorded the payment. */
+  /**
+   * Called after an order has been settled, unless Stripe had no session for it. `isNewSale` is true if the order went
+   * from unpaid to paid in this settlement.
+   */
   readonly onSettled: (order: StoreOrder, snapshot: PaymentSnapshot, isNewSale: boolean) => Promise<void>
 }
 
-/** The state of one settlement. The snapshot is always read after the order, so it is never the older of the two. */
+/**
+ * The state of one order while it's being settled. `snapshot`, which is Stripe's view of the payment, is always read
+ * after `order`. Otherwise, old data from Stripe could overwrite what another server has just recorded.
+ */
 interface Settlement {
   order: StoreOrder
   snapshot: PaymentSnapshot | null
@@ -32,24 +40,33 @@ interface Settlement {
 }
 
 /**
- * Brings orders in line with Stripe, by carrying out what `decide` says. Any server may do so at any time: each update
- * applies only to the version of the order that it was decided on.
+ * Brings orders in line with Stripe, by carrying out the steps that `decide` returns. Several servers can safely settle
+ * the same order at once, because an update is rejected if the order has changed since it was read.
  */
 export class Settler {
   readonly #deps: SettlerDeps
-  /** For each order, its last queued settlement. Running them in turn saves reads. */
+  /**
+   * The last queued settlement of each order, by order number. An order's settlements run one at a time, because
+   * concurrent ones would conflict, start over, and read from Stripe again.
+   */
   readonly #queues = new Map<number, Promise<unknown>>()
 
   constructor(deps: SettlerDeps) {
     this.#deps = deps
   }
 
-  /** Returns the order afterward, or null if it has no session. Set `isUrgent` if a person is waiting. */
+  /**
+   * Brings an order in line with Stripe and returns it, or returns null if it has no Checkout Session. Set `isUrgent`
+   * if a person is waiting, so that the requests to Stripe go ahead of background work.
+   */
   settle(number: number, isUrgent = false): Promise<StoreOrder | null> {
     return this.#enqueue(number, () => retryOnConflict(this.#deps, () => this.#settle(number, isUrgent)))
   }
 
-  /** Applies an update that needs nothing from Stripe. `createUpdate` may run again, and may return null for none. */
+  /**
+   * Updates an order's payment without asking Stripe. If someone else changes the order at the same time,
+   * `createUpdate` is called again with the new version. It can return null to leave the order as it is.
+   */
   update(
     number: number,
     createUpdate: (order: StoreOrder) => PaymentUpdate | null,
@@ -66,8 +83,9 @@ export class Settler {
   }
 
   /**
-   * Makes sure that nobody can pay an order's session any more, but leaves its items reserved. If the buyer was faster,
-   * or Stripe doesn't have the session, returns the settled order instead.
+   * Expires an order's session so that nobody can pay it anymore, and leaves the items reserved. If the buyer has
+   * already completed the checkout, or Stripe can't find the session, this settles the order instead, and `isClosed` is
+   * false.
    */
   async closeSession(order: StoreOrder): Promise<{ isClosed: boolean; order: StoreOrder }> {
     const stripe = requireStripe(this.#deps.account)
@@ -85,7 +103,8 @@ export class Settler {
     const stripe = requireStripe(account)
     const order = await orders.findWithPayment(number)
 
-    // A test key can't see live sessions, nor the reverse. They would look missing, and their orders unpaid.
+    // A test key can't see live sessions, and a live key can't see test sessions. An order from the other mode is left
+    // alone, because its session would look missing and the order could be marked as unpaid.
     if (order === null || order.payment.isVoid || order.payment.isTest !== stripe.isTest) return order
 
     const snapshot = await this.#readOrExpire(stripe, order, isUrgent)
@@ -105,13 +124,17 @@ export class Settler {
     return settlement.order
   }
 
-  /** Most overdue sessions are abandoned, and expiring one right away saves a read. */
+  /**
+   * Reads the order's payment from Stripe. If the session is overdue, this tries to expire it first. Most overdue
+   * sessions were abandoned, and Stripe's response then has the session's state, which saves a read.
+   */
   async #readOrExpire(stripe: StripeGateway, order: StoreOrder, isUrgent: boolean): Promise<PaymentSnapshot | null> {
     const { wallClock, isJobRunner } = this.#deps
     const { sessionId, status, deadline } = order.payment
     const isOverdue = isSessionOverdue(order, { now: wallClock(), isJobRunner: isJobRunner() })
 
-    // Without a deadline, the session id comes from `data`, which a client may have written. It must be checked first.
+    // An order without a deadline is from an older release, which kept the session id in `data`. API clients can write
+    // anything there, so such a session isn't expired until a read has shown that it belongs to this order.
     if (status === 'open' && deadline !== undefined && isOverdue) {
       const session = await stripe.expireSession(sessionId, isUrgent)
       if (session !== null) return { session, lines: [], refunds: [], disputes: [] }
@@ -120,12 +143,17 @@ export class Settler {
     return this.#readOwnPayment(stripe, order, isUrgent)
   }
 
-  /** Treats a session of another shop or another order as missing. Saves the buyer of a completed session. */
+  /**
+   * Reads the order's payment from Stripe, and saves the buyer's details if the checkout is complete. Returns null if
+   * the session is missing, or belongs to another shop or another order.
+   */
   async #readOwnPayment(stripe: StripeGateway, order: StoreOrder, isUrgent: boolean): Promise<PaymentSnapshot | null> {
     const snapshot = await stripe.readPayment(order.payment.sessionId, isUrgent)
     const { shop, order: number } = snapshot?.session.metadata ?? {}
 
-    // A rebuilt order has its old number as its reference. A session from outside the shop has no number at all.
+    // The session's metadata must name this order. If the order was lost and rebuilt, it has a new number, and the
+    // session names the old one, which the order keeps as its `reference`. A session that another program opened names
+    // no order.
     const isThisOrder = number !== undefined && (number === String(order.number) || number === order.reference)
     const isThisShop = shop === undefined || this.#deps.account.isOwnShopTag(shop)
     if (snapshot === null || !isThisOrder || !isThisShop) return null
@@ -175,7 +203,8 @@ export class Settler {
       return true
     }
 
-    // During an upgrade, the log can't hold all of a payment yet, and repeating the update wouldn't change that.
+    // While servers of an older release are running, the log leaves out payment fields that they don't know. An update
+    // of only those fields changes nothing, and would be decided on again and again, so the settlement stops here.
     return settlement.order.index !== order.index
   }
 
@@ -187,7 +216,8 @@ export class Settler {
       currency: account.currency,
       wasRejected,
       isJobRunner: isJobRunner(),
-      // If the shop loses the attempt and starts over from this version of the order, Stripe sees the same key again.
+      // The id is derived from the order's version instead of being random. If a restore loses the logged attempt and
+      // the refund starts again from the same version, Stripe gets the same idempotency key, and doesn't pay twice.
       newAttemptId: hash('sha256', `${order.payment.sessionId} ${order.index} ${order.updated}`).slice(0, 32),
     }
   }
@@ -205,14 +235,20 @@ export class Settler {
   }
 }
 
-/** Gives an open order from an older release the deadline that the store's settings imply. */
+/**
+ * Older releases saved no payment deadline. This returns such an order, if its session is open, with a deadline of
+ * `paymentWindowMs` after its creation.
+ */
 export function withDeadline(order: StoreOrder, paymentWindowMs: number): StoreOrder {
   const { payment, created } = order
   if (payment.deadline !== undefined || payment.status !== 'open') return order
   return { ...order, payment: { ...payment, deadline: created + paymentWindowMs } }
 }
 
-/** Returns Stripe's reason if it has rejected the refund for good. After any other error, the attempt stays open. */
+/**
+ * Sends a refund, and returns Stripe's reason if Stripe has rejected it for good. Returns null both on success and
+ * after an error such as a timeout. The caller reads the payment again to find out whether the refund exists.
+ */
 async function sendRefund(stripe: StripeGateway, attempt: RefundAttempt): Promise<string | null> {
   try {
     await stripe.createRefund(attempt)

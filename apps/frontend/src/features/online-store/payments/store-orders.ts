@@ -21,7 +21,10 @@ import type { StoreOrder } from './settlement-types.ts'
 
 const ordersPerPage = 500
 
-/** In seconds. It outlasts a Checkout Session. A cart that is still reserved after this long raises an alert. */
+/**
+ * How long a cart's items are reserved. It's longer than the 24 hours that a Checkout Session can stay open. A cart
+ * that is still reserved after this long raises an alert.
+ */
 const reservationSeconds = 25 * 60 * 60
 
 export interface Cart {
@@ -59,7 +62,8 @@ export class StoreOrders {
       key: storeKeyPrefix + key,
       lines: [...lines],
       extras: extras.length > 0 ? [...extras] : undefined,
-      // The storefront has no accounts, so each order gets its own customer id, and the limit applies per order.
+      // A per-customer limit needs a customer id, but the storefront has no accounts. So each order gets an id of its
+      // own, which means that the limit applies to each order separately.
       customer: hasLimitedProduct ? `${storeKeyPrefix}${key}`.slice(0, 255) : undefined,
       hold: reservationSeconds,
       packed: needsShipping ? false : undefined,
@@ -67,7 +71,8 @@ export class StoreOrders {
   }
 
   /**
-   * `by` is the name of the token that the order's history shows.
+   * Applies an update to the given version of an order. `by` names the access token that the order's history credits
+   * with it, and `clientKey` is the idempotency key of the client's request, if any.
    *
    * @throws BazaarError `CHANGED` if the order has changed since it was read, or a rejection such as `OUT_OF_STOCK`
    */
@@ -77,7 +82,7 @@ export class StoreOrders {
     by?: string,
     clientKey?: string,
   ): Promise<StoreOrder> {
-    // With the prefix, a client's key could be too long.
+    // A client's key may already have the maximum length, so it's hashed to leave room for the prefix.
     const id = clientKey === undefined ? randomUUID() : hash('sha256', clientKey, 'base64url')
     const key = toScopedKey(by, `${storeKeyPrefix}payment ${id}`)
     const updated = await this.#submit({ type: 'payment', key, number, ifIndex: index, update }).catch(error => {
@@ -96,13 +101,20 @@ export class StoreOrders {
     await this.#submit({ type: 'change', key, number, change, ifMatch }).catch(ignoreRejection)
   }
 
-  /** Creates a paid order again that was lost with a disk. @throws BazaarError OUT_OF_STOCK or PRODUCT_NOT_FOUND */
+  /**
+   * Recreates an order that the log has lost.
+   *
+   * @throws BazaarError OUT_OF_STOCK or PRODUCT_NOT_FOUND
+   */
   async rebuild(order: RebuiltOrder): Promise<StoreOrder> {
     const key = rebuiltKeyPrefix + order.payment.sessionId.slice(-200)
     return withPayment(await this.#submit({ type: 'rebuild', key, ...order })) as StoreOrder
   }
 
-  /** Keeps new orders from getting a lost order's number. An older leader can't, which mustn't keep checkout closed. */
+  /**
+   * Makes sure that new orders get numbers above `number`, which a lost order had. A leader with an older release can't
+   * do this. Its refusal is ignored, because otherwise catching up would fail and checkout would stay closed.
+   */
   async skipPast(number: number): Promise<void> {
     try {
       await this.#deps.commands.submit({ type: 'skip', key: `${storeKeyPrefix}skip ${number}`, number })
@@ -127,7 +139,7 @@ export class StoreOrders {
     return withPayment(await this.#deps.queries.execute({ stripeId }))
   }
 
-  /** The orders for which `isPaymentActive` holds, oldest first. */
+  /** The orders that have unfinished payment work or an alert (see `isPaymentActive`), oldest first. */
   listActive(): AsyncGenerator<LoggedOrder> {
     return this.#list({ storeOrders: 'active', since: 0, count: ordersPerPage })
   }

@@ -1,14 +1,17 @@
 import { dayMs } from '@bazaar/contract'
 
-/** A request for the alerts after this long without one means that someone has just come to look. */
+/** If nobody has requested the alerts for this long, the next request counts as a new visit, and tests the API key. */
 export const newVisitAfterMs = 60_000
 
-/** The most checks in a day. Each costs one of Stripe's reads, and a script may ask for the alerts all day. */
+/**
+ * The most tests of the API key in a day. Each uses up one of the reads that Stripe allows, and a script that requests
+ * the alerts every few minutes would look like a new visit each time.
+ */
 export const maxChecksPerDay = 24
 
 /**
- * Decides when to test the Stripe API key for someone who looks at the alerts. An idle store polls Stripe only a few
- * times an hour, and shouldn't claim in between that all is well.
+ * Decides when a request for the alerts should first test the Stripe API key. An idle store calls Stripe only a few
+ * times an hour, so without a test, the seller could see no alert although the key has stopped working.
  */
 export class StripeCheckSchedule {
   #requestedAt = Number.NEGATIVE_INFINITY

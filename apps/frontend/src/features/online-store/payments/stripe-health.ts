@@ -3,10 +3,17 @@ import { SharedValue, type ValueRecords } from '../storage/shared-value.ts'
 import type { StripePermission } from '../stripe/gateway.ts'
 import type { StripeError } from '../stripe/types.ts'
 
-/** After Stripe has failed, buyers are turned away for this long. The next checkout then tries it again. */
+/**
+ * After Stripe has failed to respond or has rejected the API key, checkouts are refused for this long without calling
+ * it. The first checkout after that tries Stripe again.
+ */
 const downAfterFailureMs = 10_000
 
-/** `connection` covers the network and the API key. A missing permission affects only its own kind of request. */
+/**
+ * What a problem affects. `connection` is an outage or a rejected API key, which affects every request. `checkout`
+ * means that Stripe refuses to open sessions. A permission means that the key lacks it, so only the requests that need
+ * it fail.
+ */
 type ProblemName = 'connection' | 'checkout' | StripePermission
 
 type Problem = Pick<Alert, 'message' | 'cause' | 'subject' | 'detail'>
@@ -17,7 +24,7 @@ type Problems = Partial<Record<ProblemName, Problem & { readonly since: number }
 export class StripeHealth {
   readonly #wallClock: () => number
   readonly #problems: SharedValue<Problems>
-  /** What this server has seen since it last saved. Null marks a problem that has ended. */
+  /** The problems that this server has seen begin or end since it last saved them. Null marks one that has ended. */
   readonly #unsaved = new Map<ProblemName, Problem | null>()
   #failedAt = Number.NEGATIVE_INFINITY
 
@@ -70,7 +77,7 @@ export class StripeHealth {
     await this.#problems.update(() => ({}))
   }
 
-  /** Shares what this server has seen with the others. */
+  /** Saves the problems that this server has seen begin or end, so that every server shows the same alerts. */
   async save(): Promise<void> {
     const saving = new Map(this.#unsaved)
     await this.#problems.update(problems => this.#applyUnsaved(problems))

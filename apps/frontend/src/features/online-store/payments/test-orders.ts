@@ -9,10 +9,13 @@ import type { Settler } from './settler.ts'
 import { withPayment } from './store-orders.ts'
 
 /**
- * - `unknown`: the store was set up by a release that didn't void test orders, and hasn't been checked yet.
- * - `unconfirmed`: that store is live and has test orders. Its owner may have corrected the stock by hand.
- * - `due`: the test orders are voided as soon as the API key is a live one.
- * - `done`: there is nothing to void.
+ * Whether the orders from Stripe's test mode still have to be voided.
+ *
+ * `unknown` means that the store was set up by an older release, which didn't void them, and hasn't been checked yet.
+ * `unconfirmed` means that such a store is live and has paid test orders. Its owner is asked first, because they may
+ * have corrected the stock by hand, and voiding would restock the items again.
+ *
+ * `due` means that they're voided as soon as the API key is a live one, and `done` that there is nothing to void.
  */
 interface TestOrderState {
   readonly status: 'unknown' | 'unconfirmed' | 'due' | 'done'
@@ -52,12 +55,18 @@ export class TestOrders {
     ]
   }
 
-  /** Call this whenever the store uses a test key. */
+  /**
+   * Notes that the test orders must be voided once the store has a live API key. Call this whenever a test key is
+   * entered or replaced.
+   */
   voidWhenLive(): Promise<void> {
     return this.#setStatus('due')
   }
 
-  /** Call this with the test key, before a live key replaces it. A session that stays open does no harm. */
+  /**
+   * Expires the open sessions of test orders. Call this before a live key replaces the test key, because the live key
+   * can't see them. Failures are ignored, since no real money can be paid in a test session.
+   */
   async expireOpenSessions(testStripe: StripeGateway): Promise<void> {
     const openOrders: StoreOrder[] = []
     for await (const listed of this.#deps.orders.listActive()) {
@@ -75,7 +84,11 @@ export class TestOrders {
     return this.#setStatus(shouldVoid ? 'due' : 'done')
   }
 
-  /** Safe to repeat, and to run on several servers at once. Does nothing in the usual case. */
+  /**
+   * Voids the test orders if the store has gone live and they haven't been voided yet. For a store that was set up by
+   * an older release, it only raises an alert that asks the owner. It's safe to repeat, even on several servers at
+   * once.
+   */
   async voidIfDue(): Promise<void> {
     const { status } = this.#state.get()
     const isLive = this.#deps.account.stripe?.isTest === false
@@ -95,7 +108,8 @@ export class TestOrders {
   async voidOrder(number: number): Promise<void> {
     const { buyers, settler } = this.#deps
 
-    // The buyer goes first, because an order that is already void isn't looked at again after a crash.
+    // The buyer's details are erased before the order is voided. A voided order is never looked at again, so the other
+    // way around, a crash in between would leave the details behind.
     if ((await buyers.get(number)) !== null) await buyers.eraseAutomatically(number)
     await settler.update(number, order => (order.payment.isVoid ? null : createVoidUpdate(order)))
   }

@@ -5,10 +5,16 @@ import type { Refund } from '../stripe/types.ts'
 import type { PaymentBasics } from './basics.ts'
 import { requireStripe } from './payment-account.ts'
 
-/** Each change writes a whole page to the order log, so the list is divided into short ones. */
+/**
+ * The list of waiting orders is stored in pages of this size. Each change writes its whole page to the order log, so
+ * short pages keep the log small.
+ */
 const ordersPerPage = 50
 
-/** This makes room for 20,000 orders. Any others are noted only if they're settled again once there is room. */
+/**
+ * The list holds up to 20,000 orders. While it's full, further orders are left out, and are added only if they're
+ * settled again after there is room.
+ */
 const maxPages = 400
 
 /** The most order numbers in the alert. */
@@ -20,7 +26,7 @@ const checkIntervalMs = 60_000
 interface WaitingOrder {
   readonly order: number
   readonly since: number
-  /** The API key that last found the refund. Older releases don't set it. */
+  /** The id of the API key with which the shop last saw this refund at Stripe. Older releases don't set it. */
   readonly keyId?: string | undefined
 }
 
@@ -29,8 +35,8 @@ type Page = SharedValue<readonly WaitingOrder[]>
 type WaitingRefundsDeps = PaymentBasics<'account' | 'orders' | 'records' | 'wallClock'>
 
 /**
- * Tracks the refunds that Stripe holds until the balance covers them. They're kept here because an order doesn't record
- * why its refund is pending.
+ * Tracks the refunds that Stripe is holding because the seller's balance is too low, in order to raise an alert. This
+ * needs a list of its own, because an order records only that a refund is pending, and not why.
  */
 export class WaitingRefunds {
   readonly #deps: WaitingRefundsDeps
@@ -76,8 +82,9 @@ export class WaitingRefunds {
   }
 
   /**
-   * Drops the orders that `record` misses: those that version 1.5 settled, voided ones, and those whose payment the API
-   * key can't find.
+   * Removes orders from the list that `record` will never be called for again. That happens if a server with version
+   * 1.5, which doesn't know this list, saw the refund finish. It also happens if the order was voided, or the current
+   * API key can't find its payment.
    */
   async dropFinishedIfDue(): Promise<void> {
     const { account, wallClock } = this.#deps
@@ -100,13 +107,17 @@ export class WaitingRefunds {
     )
   }
 
-  /** Costs a Stripe read only once for each new API key. */
+  /**
+   * Whether Stripe is still holding the order's refund. This goes by the order, and asks Stripe only if the API key has
+   * changed since the refund was last seen.
+   */
   async #isStillHeld({ order, keyId }: WaitingOrder, stripe: StripeGateway): Promise<boolean> {
     const payment = (await this.#deps.orders.findWithPayment(order))?.payment
     if (!payment?.pendingRefunds || payment.isVoid || payment.isTest !== stripe.isTest) return false
     if (keyId === stripe.keyId) return true
 
-    // A new key may be another account's. It would never see the refund finish, so the order would stay pending.
+    // The new API key may belong to another Stripe account. The shop would then never see the refund finish, and the
+    // alert would stay forever, so this checks that the key can find the refund.
     const snapshot = await stripe.readPayment(payment.sessionId, false)
     return snapshot !== null && hasHeldRefund(snapshot.refunds)
   }
