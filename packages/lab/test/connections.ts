@@ -23,8 +23,8 @@ export async function serve(t: Test, handler: RequestListener): Promise<string> 
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`
 }
 
-export function openConnection(t: Test, url: string, timeoutMs?: number): HttpConnection {
-  const connection = new HttpConnection(url, timeoutMs)
+export function openConnection(t: Test, url: string, timeoutMs?: number, maxResponseBytes?: number): HttpConnection {
+  const connection = new HttpConnection(url, timeoutMs, maxResponseBytes)
   t.teardown(() => connection.close())
   return connection
 }

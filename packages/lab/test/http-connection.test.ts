@@ -137,16 +137,18 @@ t.test('a request that times out while it waits for the connection fails at once
   t.strictSame(paths, ['/next'])
 })
 
-t.test('a response of more than 256 MiB fails, and the next request reconnects', async t => {
-  const chunks = [...Array(256).fill(Buffer.alloc(2 ** 20)), 'x']
-  const url = await serve(t, (request, response) => Readable.from(request.url === '/' ? 'fine' : chunks).pipe(response))
+t.test('a response over the size limit fails, and the next request reconnects', async t => {
+  const body = 'x'.repeat(1024)
+  const url = await serve(t, (request, response) =>
+    Readable.from(request.url === '/' ? body : [body, 'x']).pipe(response),
+  )
 
-  const connection = openConnection(t, url)
+  const connection = openConnection(t, url, undefined, 1024)
   t.equal(
     describeError(await send(connection, '/large')),
     'ConnectionError: GET /large: Response content exceeded max size',
   )
-  t.hasStrict(await send(connection, '/'), { body: 'fine' })
+  t.hasStrict(await send(connection, '/'), { body }, 'a response of exactly the limit is read')
 })
 
 t.test('closing a connection fails its running, queued, and later requests', async t => {
