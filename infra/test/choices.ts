@@ -1,5 +1,3 @@
-import type { ContextKey } from '@bazaar/cli/deploy'
-
 /** A value other than the default for each setting that is read from the deployed template. */
 export const everyChoice = {
   instanceType: 't3.small',
@@ -23,4 +21,4 @@ export const everyChoice = {
   instanceProfile: 'LabInstanceProfile',
   keyPair: 'vockey',
   sshFrom: '192.0.2.7/32',
-} satisfies Record<Exclude<ContextKey, 'stack' | 'region' | 'commit' | 'ami' | 'dataVolume' | 'zone'>, string>
+}

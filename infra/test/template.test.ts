@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
-import { type ContextKey, parseDeployOptions } from '@bazaar/cli/deploy'
+import { type ContextKey, contextKeyDescriptions, parseDeployOptions } from '@bazaar/cli/deploy'
 import { App, Aspects } from 'aws-cdk-lib'
 import { Annotations, Match } from 'aws-cdk-lib/assertions'
 import { AwsSolutionsChecks, NagSuppressions } from 'cdk-nag'
@@ -325,6 +325,17 @@ t.test('the outputs show the URL, how to log in and how to benchmark', async t =
   t.match(getOutput({ instanceProfile: 'arn:aws:iam::1:instance-profile/Lab' }, 'Session'), /aws ssm start-session/)
   t.match(getOutput({ keyPair: 'vockey', sshFrom: '192.0.2.7/32' }, 'Session'), /ssh -i labsuser.pem ubuntu@/)
   t.match(getOutput({ keyPair: 'mine', sshFrom: '192.0.2.7/32' }, 'Session'), /ssh -i mine.pem ubuntu@/)
+})
+
+t.test('everyChoice has each stack option that a later deployment must read back from the template', async t => {
+  // `stack` and `region` find the stack, each deployment has its own `commit`, and the rest come from the instance.
+  const otherOptions = ['stack', 'region', 'commit', 'ami', 'dataVolume', 'zone']
+
+  t.strictSame(
+    [...Object.keys(everyChoice), ...otherOptions].sort(),
+    Object.keys(contextKeyDescriptions).sort(),
+    'a new option needs a value in infra/test/choices.ts',
+  )
 })
 
 t.test('every choice can be read back from the template', async t => {

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { type ExportTarget, exportProductsCsv, openProductFile, planImport, readProducts } from '../src/index.ts'
+import { exportProductsCsv, openProductFile, planImport, readProducts } from '../src/index.ts'
 
 const shop = [
   { name: 'TEA-07', title: 'Green tea; 100 g', price: 5.5, quantity: 38, onShelf: 40, perCustomer: 2 },
@@ -52,7 +52,7 @@ t.test("the WooCommerce export follows WooCommerce's documented format", async t
 })
 
 t.test('an export for another platform can be imported again unchanged', async t => {
-  for (const reader of ['shopify', 'woocommerce', 'spreadsheet'] satisfies ExportTarget[]) {
+  for (const reader of ['shopify', 'woocommerce', 'spreadsheet'] as const) {
     const file = await openProductFile(Buffer.from(exportProductsCsv(shop, reader)), 'export.csv')
     const { products, isThirdPartyExport } = readProducts(file)
     t.equal(isThirdPartyExport, reader !== 'spreadsheet', 'an export for another shop is no count of the shelf')

@@ -44,4 +44,4 @@ const [stripe, s3, registryUrl] = await Promise.all([
 ])
 
 process.stdin.resume().once('close', () => s3.stop().finally(() => process.exit()))
-console.log(JSON.stringify({ stripeUrl: stripe.url, registryUrl, bucket: s3.settings } satisfies Providers))
+console.log(JSON.stringify({ stripeUrl: stripe.url, registryUrl, bucket: s3.settings }))

@@ -189,7 +189,7 @@ const faults = {
   'delayed by 80 ms each way': createDelay(80, 'their orders'),
   'delayed by 200 ms each way': createDelay(200, 'their orders'),
   'delayed by 400 ms each way': createDelay(400, 'a rejection'),
-} satisfies Record<string, Fault>
+}
 
 type FaultName = keyof typeof faults
 

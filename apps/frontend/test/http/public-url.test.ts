@@ -11,7 +11,7 @@ const publicUrl = new PublicUrl({ publicUrl: `${origin}/north`, cors: ['https://
 /** By default, it's what nginx with only `proxy_pass` makes of a request from the storefront. */
 function makeRequest({ host = '127.0.0.1:8080', peer = '127.0.0.1', ip = '', headers = {}, httpVersion = '1.0' } = {}) {
   const connection = { protocol: 'http' as const, socket: { remoteAddress: peer }, raw: { httpVersion } }
-  return { ...connection, host, ip: ip || peer, headers: { host, origin, ...headers } } satisfies ProxiedRequest
+  return { ...connection, host, ip: ip || peer, headers: { host, origin, ...headers } }
 }
 
 function createWatch({ url = '', rateLimit = 0 } = {}) {
