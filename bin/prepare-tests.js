@@ -25,19 +25,6 @@ const keepModuleUrls = {
   },
 }
 
-/**
- * tap follows every promise with async hooks, only to blame an uncaught error on the test that caused it. Without
- * them, the error ends the file's process, which fails the file too.
- *
- * @type {import('esbuild').Plugin}
- */
-const dropAsyncHooks = {
-  name: 'drop-async-hooks',
-  setup({ onLoad }) {
-    onLoad({ filter: /\/async-hook-domain\/dist\// }, () => ({ contents: 'export class Domain { destroy() {} }' }))
-  },
-}
-
 for (const [name, { dependent, isCommonJs }] of testLibraries) {
   const directory = join(root, dependent)
   const { outputFiles } = await build({
@@ -48,7 +35,7 @@ for (const [name, { dependent, isCommonJs }] of testLibraries) {
     platform: 'node',
     format: 'esm',
     keepNames: true,
-    plugins: [keepModuleUrls, dropAsyncHooks],
+    plugins: [keepModuleUrls],
     banner: { js: "const require = process.getBuiltinModule('module').createRequire(import.meta.url)" },
     logLevel: 'error',
   })

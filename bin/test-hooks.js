@@ -5,8 +5,6 @@ import { getBundleUrl, getStrippedUrl, testLibraries } from '../tools/build/test
 
 registerHooks({
   resolve(specifier, context, next) {
-    if (specifier === 'node:http' || specifier === 'http') removeWebSocketExports()
-
     // Libraries resolve their own imports, because they may depend on another version.
     if (context.parentURL?.includes('/node_modules/')) return next(specifier, context)
 
@@ -24,9 +22,3 @@ registerHooks({
     return { format: 'module', source: readFileSync(stripped, 'utf8'), shortCircuit: true }
   },
 })
-
-/** An `import` reads all of a built-in module's exports. Reading these three would load Node's copy of undici. */
-function removeWebSocketExports() {
-  const http = process.getBuiltinModule('http')
-  for (const name of ['CloseEvent', 'MessageEvent', 'WebSocket']) Reflect.deleteProperty(http, name)
-}

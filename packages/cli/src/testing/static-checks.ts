@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { text } from 'node:stream/consumers'
 import type { TestFileOptions, TestFileResult } from './run-test-file.ts'
-import type { TestTier } from './test-plan.ts'
+import { areAwsToolsInstalled, type TestTier } from './test-plan.ts'
 
 export interface StaticCheck {
   name: string
@@ -28,12 +28,23 @@ const browserCheck: StaticCheck = {
   args: ['bin/check-browsers.js'],
 }
 
-/** The slow tier has the types of `infra`, which need the AWS tools, and the check of browser support, which is slow. */
-export const staticChecksByTier: Readonly<Record<TestTier, readonly StaticCheck[]>> = {
-  unit: [checkTypes('types', '.', 'tools/test'), ...linters],
-  quick: [checkTypes('types', '.', 'tools/test'), ...linters],
-  slow: [checkTypes('infra types', 'infra'), browserCheck],
-  all: [checkTypes('types', '.', 'tools/test', 'infra'), ...linters, browserCheck],
+export const infraLeftOutNotice =
+  'left out infra, which needs the AWS tools; to include it, run ./bin/bazaar install --aws'
+
+/**
+ * Lists the TypeScript projects that can be checked below `root`. The root's tsconfig.json can't refer to the last two,
+ * because the stacks of older releases compile it without the test tools and the AWS tools.
+ */
+export function listTypeProjects(root: string): string[] {
+  return ['.', 'tools/test', ...(areAwsToolsInstalled(root) ? ['infra'] : [])]
+}
+
+/** The slow tier installs the AWS tools, so it always checks `infra`. It also has the slow check of browser support. */
+export function listStaticChecks(root: string, tier: TestTier): StaticCheck[] {
+  if (tier === 'slow') return [checkTypes('infra types', 'infra'), browserCheck]
+
+  const quickChecks = [checkTypes('types', ...listTypeProjects(root)), ...linters]
+  return tier === 'all' ? [...quickChecks, browserCheck] : quickChecks
 }
 
 /** Runs a check, and reports it as a test file with one test. */

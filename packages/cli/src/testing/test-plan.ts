@@ -65,10 +65,8 @@ const quickFiles = [
   'test/store/stripe-mock.test.ts',
 ]
 
-export const templateTestFile = 'infra/test/template.test.ts'
-
 /** These tests are quick too, but the AWS tools take long to install. Without them, they're in the slow tier. */
-const quickAwsFiles = [templateTestFile, 'infra/test/commands.test.ts', 'infra/test/sign-in.test.ts']
+const quickAwsFiles = ['infra/test/template.test.ts', 'infra/test/commands.test.ts', 'infra/test/sign-in.test.ts']
 
 /** Patterns of the slow test files, the slowest first. */
 const slowFilePatterns = [
@@ -90,7 +88,7 @@ const soakBenchmarkFiles = [
 
 /** Finds the selected test files below `root`, and decides in which order they run. */
 export function planTests(root: string, { tier, filters, isSoak }: TestSelection): TestPlan {
-  const hasAwsTools = existsSync(join(root, 'infra/node_modules/aws-cdk-lib'))
+  const hasAwsTools = areAwsToolsInstalled(root)
   const files = ['.', 'packages/*', 'apps/*', 'infra']
     .flatMap(directory => globSync(`${directory}/test/**/*.test.ts`, { cwd: root }).sort())
     .filter(file => isInTier(file, tier, hasAwsTools))
@@ -119,6 +117,10 @@ export function needsBuild(file: string): boolean {
 
 export function needsAwsTools(file: string): boolean {
   return file.startsWith('infra/') || file.startsWith('test/deploy/')
+}
+
+export function areAwsToolsInstalled(root: string): boolean {
+  return existsSync(join(root, 'infra/node_modules/aws-cdk-lib'))
 }
 
 function isInTier(file: string, tier: TestTier, hasAwsTools: boolean): boolean {

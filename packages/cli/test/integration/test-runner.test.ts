@@ -5,6 +5,7 @@ import { assertShape } from '../../../../test/support/assert-shape.ts'
 import { repoRoot, run } from '../../../../test/support/exec.ts'
 import { reportCoverage, startCoverage } from '../../src/testing/coverage.ts'
 import { runTestFile } from '../../src/testing/run-test-file.ts'
+import { listStaticChecks } from '../../src/testing/static-checks.ts'
 import { planTests, resolveFilter, type TestTier } from '../../src/testing/test-plan.ts'
 
 const importTap = "import t from 'tap'\n"
@@ -78,16 +79,21 @@ t.test("with the quick tier's prepared modules, an error that no test awaits sti
     'clean.ts': createSource(''),
     'throws.ts': createSource("setImmediate(() => { throw new Error('stray') })"),
     'rejects.ts': createSource("Promise.reject(new Error('stray'))"),
+    'exits.ts': createSource("process.on('exit', () => { throw new Error('stray') })"),
+    'http.ts': createSource("t.equal((await import('node:http')).WebSocket, WebSocket)"),
   })
   await run(process.execPath, [join(repoRoot, 'bin/prepare-tests.js')])
   const nodeArgs = ['--import', pathToFileURL(join(repoRoot, 'bin/test-hooks.js')).href]
   const runFile = (file: string) => runTestFile(file, { cwd, env: process.env, nodeArgs, timeoutSeconds: 120 })
 
   t.hasStrict(await runFile('clean.ts'), { passed: 1, failed: 0 })
-  for (const file of ['throws.ts', 'rejects.ts']) {
+  t.hasStrict(await runFile('http.ts'), { passed: 1, failed: 0 }, 'node:http keeps its exports')
+
+  // tap reports a stray error twice if its test is still running, with or without the prepared modules.
+  for (const [file, expectedFailed] of Object.entries({ 'throws.ts': 2, 'rejects.ts': 2, 'exits.ts': 1 })) {
     const { failed, failures } = await runFile(file)
-    t.equal(failed, 1, file)
-    t.match(failures.at(-1), new RegExp(`Error: stray\\n.*${file}:2`))
+    t.equal(failed, expectedFailed, file)
+    t.match(failures.join('\n'), new RegExp(`stray\\n.*${file}:2`, 's'))
   }
 })
 
@@ -193,4 +199,15 @@ t.test("the template's tests are quick if the AWS tools are installed, and slow 
   t.strictSame(plan('with', 'slow').parallel, [])
   t.strictSame(plan('without', 'quick').parallel, [])
   t.strictSame(plan('without', 'slow').parallel, ['infra/test/template.test.ts'])
+})
+
+t.test('the quick tier checks the types of infra only if the AWS tools are installed', async t => {
+  const root = t.testdir({ with: { infra: { node_modules: { 'aws-cdk-lib': {} } } }, without: { infra: {} } })
+  const listProjects = (clone: string) =>
+    listStaticChecks(join(root, clone), 'quick')
+      .filter(({ command }) => command === 'tsc')
+      .flatMap(({ args }) => args.filter(arg => !arg.startsWith('--')))
+
+  t.strictSame(listProjects('with'), ['.', 'tools/test', 'infra'])
+  t.strictSame(listProjects('without'), ['.', 'tools/test'])
 })
