@@ -106,6 +106,26 @@ tap.test('an operation says whether it needs, accepts, or ignores a token', asyn
   t.strictSame(operations.get('GET /health').security, [])
 })
 
+tap.test("the operation that reads an order's buyer lists its own errors and the common ones", async t => {
+  const { 200: _, ...errors } = operations.get('GET /orders/:number/address').responses
+  const reasonsByStatus = Object.entries(errors).map(([status, { content }]) => [
+    status,
+    Object.keys(content['application/json'].examples).sort(),
+  ])
+
+  t.strictSame(Object.fromEntries(reasonsByStatus), {
+    400: ['INVALID'],
+    401: ['UNAUTHORIZED'],
+    403: ['FORBIDDEN'],
+    404: ['ORDER_NOT_FOUND'],
+    421: ['WRONG_HOST'],
+    429: ['TOO_MANY_REQUESTS'],
+    431: ['HEADERS_TOO_LARGE'],
+    500: ['INTERNAL'],
+    503: ['NO_QUORUM', 'OVERLOADED', 'PAYMENT_DOWN', 'STANDBY'],
+  })
+})
+
 tap.test('every public error reason has an example', async t => {
   const reasons = Object.keys(httpStatusByReason).filter(reason => reason !== 'NOT_LEADER')
   t.strictSame(Object.keys(openApiDocument.components.examples).sort(), reasons.sort())

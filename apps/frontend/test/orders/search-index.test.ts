@@ -71,6 +71,16 @@ t.test('an order must match every word, in any of its fields', async t => {
   t.strictSame([find('shirt'), find('hoodie')], [[1, 3], []], 'orders keep the title under which they were placed')
 })
 
+t.test("an order is found by its product's title after a change of price", async t => {
+  const index = new SearchIndex()
+  index.apply({ type: 'product', name: 'TS-M', price: 20, title: 'Tour Shirt' } as LogEntry)
+  index.apply(order(1, 'TS-M'))
+  index.apply({ type: 'product', name: 'TS-M', price: 25 } as LogEntry)
+  index.apply(order(2, 'TS-M'))
+
+  t.strictSame(index.find(parseSearch('shirt')), [1, 2])
+})
+
 t.test('a returned parcel is found by its street or phone number', async t => {
   const index = new SearchIndex()
   const find = (search: string) => index.find(parseSearch(search))

@@ -36,6 +36,34 @@ tap.test('downloads of old lists are aborted to make room for new ones', async t
   t.strictSame(aborted, [0, 1], 'a list that is already being sent uses no extra memory')
 })
 
+tap.test('a list that has been sent to everyone no longer counts toward the memory limit', async t => {
+  const tracker = new ListDownloadTracker()
+  // The limit of 48 MiB fits two of these.
+  const createList = () => Buffer.alloc(20 * 1024 * 1024)
+  const slowReader = createResponse()
+  await tracker.scheduleSend(createList(), slowReader)
+
+  for (let count = 0; count < 3; count++) {
+    const fastReader = createResponse()
+    await tracker.scheduleSend(createList(), fastReader)
+    fastReader.destroy()
+  }
+
+  t.equal(slowReader.closed, false)
+})
+
+tap.test('a list counts toward the memory limit until its last download ends', async t => {
+  const tracker = new ListDownloadTracker()
+  const list = Buffer.alloc(30 * 1024 * 1024)
+  const [fastReader, slowReader] = [createResponse(), createResponse()]
+  await tracker.scheduleSend(list, fastReader)
+  await tracker.scheduleSend(list, slowReader)
+  fastReader.destroy()
+
+  await tracker.scheduleSend(Buffer.alloc(30 * 1024 * 1024), createResponse())
+  t.equal(slowReader.closed, true)
+})
+
 tap.test('an IP address can download a limited number of large lists and any number of small ones', async t => {
   const tracker = new ListDownloadTracker()
   const responses = Array.from({ length: 8 }, createResponse)
