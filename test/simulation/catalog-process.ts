@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import type { Product } from '@bazaar/contract'
+import type { Product, ProductPageOptions } from '@bazaar/contract'
 import { Catalog } from '../../apps/catalog/src/catalog.ts'
 import { ChangeFeed } from '../../apps/catalog/src/change-feed.ts'
 import { CatalogCommandSender } from '../../apps/catalog/src/command-sender.ts'
@@ -12,7 +12,7 @@ import { type DiskHealth, SimulatedDisk } from './disk.ts'
 import { dataDirectory } from './order-process.ts'
 import type { ProcessInstance } from './process-instance.ts'
 import { createReplicaClient } from './service-clients.ts'
-import type { ProductPageQuery, World } from './world.ts'
+import type { World } from './world.ts'
 
 export interface CatalogProcessOptions {
   readonly world: World
@@ -50,8 +50,8 @@ export async function startCatalogProcess(options: CatalogProcessOptions): Promi
 
   const service = {
     product: (product: string, index: number) => catalog.lookup({ name: product, index }),
-    list: (index: number) => catalog.list(index),
-    page: ({ index, after, limit }: ProductPageQuery) => catalog.page(index, after, limit),
+    list: (index: number) => catalog.list({ index }),
+    page: (page: ProductPageOptions) => catalog.page(page),
     changedSince: (index: number) => {
       return { index: catalog.products.appliedIndex, data: catalog.products.getChangesSince(index) }
     },

@@ -69,7 +69,7 @@ export function startFrontendProcess({
       return json === null ? null : (JSON.parse(json) as { data: Product }).data
     },
     products: async () => (JSON.parse(String(await cache.getListJson())) as { data: Product[] }).data,
-    page: (after: string | undefined, limit: number) => cache.fetchPage(after, limit),
+    page: (after: string | undefined, limit: number) => cache.fetchPage({ after, limit }),
   })
 
   const run = async (): Promise<void> => {

@@ -3,16 +3,18 @@ import {
   type CatalogChange,
   type Command,
   type CommandResult,
+  type FullListOptions,
   type OrderQuery,
   type OrderQueryResult,
   type Product,
+  type ProductPageOptions,
   parseCatalogChanges,
   type ReadResult,
   type ReplicaStatus,
 } from '@bazaar/contract'
 import type { ProcessInstance } from './process-instance.ts'
 import type { StreamOptions } from './streams.ts'
-import type { ProductPage, ProductPageQuery, World } from './world.ts'
+import type { ProductPage, World } from './world.ts'
 
 /** The same default as in the real clients. */
 const requestTimeoutMs = 5_000
@@ -57,9 +59,9 @@ export function createCatalogClient({ catalogRpc, changeStreams }: World, caller
   return {
     product: (product: string, index: number, options?: RequestOptions): Promise<ReadResult<Product | null>> =>
       catalogRpc.call(caller, name, getChannelTimeoutMs(options), service => service.product(product, index)),
-    listProductsJSON: (index: number, options?: RequestOptions): Promise<ReadResult<string>> =>
+    listProductsJSON: ({ index }: FullListOptions, options?: RequestOptions): Promise<ReadResult<string>> =>
       catalogRpc.call(caller, name, options?.timeoutMs ?? requestTimeoutMs, service => service.list(index)),
-    listProductsPage: (page: ProductPageQuery, options?: RequestOptions): Promise<ProductPage> =>
+    listProductsPage: (page: ProductPageOptions, options?: RequestOptions): Promise<ProductPage> =>
       catalogRpc.call(caller, name, options?.timeoutMs ?? requestTimeoutMs, service => service.page(page)),
     changedSince: (index: number, options?: RequestOptions): Promise<ReadResult<CatalogChange[]>> =>
       catalogRpc.call(caller, name, options?.timeoutMs ?? requestTimeoutMs, service => service.changedSince(index)),

@@ -6,6 +6,7 @@ import type {
   OrderQueryResult,
   Product,
   ProductChange,
+  ProductPageOptions,
   ReadResult,
   RecordWrite,
   ReplicaStatus,
@@ -40,20 +41,13 @@ interface RecordService {
   getBody(id: string): Promise<string | null>
 }
 
-/** Requests up to `limit` products, starting after the one named by `after`. */
-export interface ProductPageQuery {
-  readonly index: number
-  readonly after?: string | undefined
-  readonly limit: number
-}
-
 export type ProductPage = ReadResult<Product[]> & { next: string | null }
 
 /** The API of a catalog. */
 interface CatalogService {
   product(name: string, index: number): Promise<ReadResult<Product | null>>
   list(index: number): Promise<ReadResult<string>>
-  page(page: ProductPageQuery): Promise<ProductPage>
+  page(page: ProductPageOptions): Promise<ProductPage>
   changedSince(index: number): ReadResult<CatalogChange[]>
   changes(sink: Sink): void
 }

@@ -1,10 +1,12 @@
 import {
   BazaarError,
+  CatalogChangedQuery,
+  CatalogListQuery,
   type CatalogStatus,
   lookupEndpoint,
   ProductLookup,
+  parseCatalogListQuery,
   type SeedChanges,
-  strictObject,
 } from '@bazaar/contract'
 import {
   buildService,
@@ -15,7 +17,6 @@ import {
   registerMetricsRoute,
   type Service,
 } from '@bazaar/service'
-import Type from 'typebox'
 import type { Catalog } from './catalog.ts'
 import { maxFeedSubscribers } from './change-feed.ts'
 import type { LogFollower } from './log-follower.ts'
@@ -44,18 +45,6 @@ export function buildCatalogApp(deps: CatalogAppDeps): Service {
 }
 
 const validateLookup = createValidator(ProductLookup, 'the lookup')
-const LogIndex = Type.String({ pattern: '^(0|[1-9][0-9]{0,14})$', expected: 'a log index' })
-
-/** The parameter names are fixed by the wire format: `inside` selects staff fields, `offSale` inactive products. */
-const ListQuery = strictObject({
-  index: Type.Optional(LogIndex),
-  after: Type.Optional(Type.String()),
-  limit: Type.Optional(Type.String({ pattern: '^[1-9][0-9]{0,3}$', expected: '1..9999' })),
-  inside: Type.Optional(Type.Literal('true')),
-  offSale: Type.Optional(Type.Literal('true')),
-})
-
-const SinceQuery = strictObject({ since: LogIndex })
 
 /** The routes through which frontends read products: `/lookups` for one, and `/products` for many. */
 function registerLookupRoutes(app: Service, catalog: Catalog): void {
@@ -63,15 +52,12 @@ function registerLookupRoutes(app: Service, catalog: Catalog): void {
   const server = new CallServer(app.server, endpoints, error => app.log.error(error))
   app.addHook('preClose', async () => server.stop())
 
-  app.get('/products', { schema: { querystring: ListQuery } }, async (request, reply) => {
-    const { after, limit } = request.query
-    const minIndex = Number(request.query.index ?? 0)
-    const forStaff = request.query.inside === 'true'
-    const inactiveOnly = request.query.offSale === 'true'
-    if (limit !== undefined) return catalog.page(minIndex, after, Number(limit), forStaff, inactiveOnly)
+  app.get('/products', { schema: { querystring: CatalogListQuery } }, async (request, reply) => {
+    const { limit, ...options } = parseCatalogListQuery(request.query)
+    if (limit !== undefined) return catalog.page({ ...options, limit })
 
     // The full list is cached as JSON, so it is spliced into the response as it is.
-    const { index, data } = await catalog.list(minIndex, forStaff)
+    const { index, data } = await catalog.list(options)
     reply.header('content-type', 'application/json; charset=utf-8')
     return `{"index":${index},"data":${data}}`
   })
@@ -81,7 +67,7 @@ function registerLookupRoutes(app: Service, catalog: Catalog): void {
 function registerChangeRoutes(app: Service, catalog: Catalog): void {
   const { feed, products } = catalog
 
-  app.get('/changed', { schema: { querystring: SinceQuery } }, request => {
+  app.get('/changed', { schema: { querystring: CatalogChangedQuery } }, request => {
     if (!catalog.isReady) throw new BazaarError('NO_QUORUM', 'the catalog is still catching up with the log')
     return { index: products.appliedIndex, data: products.getChangesSince(Number(request.query.since)) }
   })

@@ -1,10 +1,12 @@
 import {
   BazaarError,
   type Clock,
+  type FullListOptions,
   LineCursor,
   type LogEntryId,
   type Product,
   type ProductLookup,
+  type ProductPageOptions,
   type ReadResult,
   type Timer,
 } from '@bazaar/contract'
@@ -55,24 +57,19 @@ export class Catalog {
   }
 
   /** Returns all products as JSON text. First waits for the log to reach `index`; throws `NO_QUORUM` on timeout. */
-  async list(index: number, forStaff = false): Promise<ReadResult<string>> {
+  async list({ index, forStaff = false }: FullListOptions): Promise<ReadResult<string>> {
     await this.#waitForIndex(index)
-    return { index: this.products.appliedIndex, data: this.products.serializeList(forStaff) }
+    return { index: this.products.appliedIndex, data: this.products.serializeList({ forStaff }) }
   }
 
   /** Returns a page of products. First waits for the log to reach `index`; throws `NO_QUORUM` on timeout. */
-  async page(
-    index: number,
-    after: string | undefined,
-    limit: number,
-    forStaff = false,
-    inactiveOnly = false,
-  ): Promise<{ index: number } & ProductPage> {
+  async page({ index, ...options }: ProductPageOptions): Promise<{ index: number } & ProductPage> {
     await this.#waitForIndex(index)
 
-    const page = this.products.page(after, limit, forStaff, inactiveOnly)
-    if (page === null)
-      throw new BazaarError('INVALID', `after must be the name of a product, got ${JSON.stringify(after)}`)
+    const page = this.products.page(options)
+    if (page === null) {
+      throw new BazaarError('INVALID', `after must be the name of a product, got ${JSON.stringify(options.after)}`)
+    }
     return { index: this.products.appliedIndex, ...page }
   }
 

@@ -8,6 +8,7 @@ import {
   type LineCursor,
   type LogEntry,
   type Product,
+  type ProductPageOptions,
   type ReplicaStatus,
 } from '@bazaar/contract'
 import { type CatalogProduct, isSampleCatalog, ProductIndex, toApiProduct, updateListing } from './catalog-product.ts'
@@ -219,7 +220,7 @@ export class ProductStore {
   getChange(storedName: string): CatalogChange {
     const product = this.#products.get(storedName) as CatalogProduct
     const { index, name } = product
-    return { index, name, ...toApiProduct(product, false) }
+    return { index, name, ...toApiProduct(product) }
   }
 
   getChangesSince(after: number): CatalogChange[] {
@@ -234,23 +235,23 @@ export class ProductStore {
   /** Finds an active product by name (Unicode-normalized) or title. `forStaff` adds the fields that only staff see. */
   product(input: string, forStaff = false): Product | null {
     const product = this.#products.find(input)
-    return product === undefined ? null : toApiProduct(product, forStaff)
+    return product === undefined ? null : toApiProduct(product, { forStaff })
   }
 
-  serializeList(forStaff = false): string {
+  serializeList({ forStaff = false } = {}): string {
     const list = forStaff ? this.#staffList : this.#publicList
-    return list.serialize(this.#products.size, position => toApiProduct(this.#products.at(position), forStaff))
+    return list.serialize(this.#products.size, position => toApiProduct(this.#products.at(position), { forStaff }))
   }
 
   /** Returns at most `limit` products that come after the product named `after`; null if no product has this name. */
-  page(after: string | undefined, limit: number, forStaff = false, inactiveOnly = false): ProductPage | null {
+  page({ after, limit, ...options }: Omit<ProductPageOptions, 'index'>): ProductPage | null {
     const afterPosition = after === undefined ? -1 : this.#products.get(after)?.place
     if (afterPosition === undefined) return null
 
     const data: Product[] = []
     for (let position = afterPosition + 1; position < this.#products.size; position++) {
       if (data.length === limit) return { data, next: this.#products.at(position - 1).name }
-      const product = toApiProduct(this.#products.at(position), forStaff, inactiveOnly)
+      const product = toApiProduct(this.#products.at(position), options)
       if (product !== null) data.push(product)
     }
 

@@ -64,7 +64,9 @@ t.test('several catalogs seed a new log only once, and all serve the same produc
   const { cluster, start } = await setUp(t)
   const catalogs = [start({ BAZAAR_STOCK: '7' }), start({ BAZAAR_STOCK: '7' }, 'catalog-2')] as const
   for (const catalog of catalogs) await waitFor('ready', catalog.isReady)
-  const lists = await Promise.all(catalogs.map(({ client }) => client.listProductsJSON(cluster.lines.length)))
+  const lists = await Promise.all(
+    catalogs.map(({ client }) => client.listProductsJSON({ index: cluster.lines.length })),
+  )
   t.strictSame(lists[0], lists[1])
 
   const products = JSON.parse(lists[0]?.data ?? '')
@@ -183,7 +185,7 @@ t.test('a snapshot that is corrupt or belongs to another log is discarded', asyn
   const first = start()
   await waitFor('ready', first.isReady)
   for (let count = 0; count < 30; count += 1) cluster.buy('Fox')
-  await first.client.listProductsJSON(cluster.lines.length)
+  await first.client.listProductsJSON({ index: cluster.lines.length })
   first.kill('SIGTERM')
   await first.exited
   t.equal(JSON.parse(readFileSync(path, 'utf8')).appliedIndex, 44)

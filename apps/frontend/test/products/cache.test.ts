@@ -485,7 +485,7 @@ tap.test('a page of products is as new as anything served, and later lookups are
   await fill(10, named('Fox', 5))
   cache.onChange({ index: 12, name: 'Yak' })
 
-  const page = cache.fetchPage(undefined, 1)
+  const page = cache.fetchPage({ limit: 1 })
   t.equal(catalog.lastRequest(null).index, 12)
   catalog.lastRequest(null).respondWithList({ index: 13, data: [tux(3)] })
   t.strictSame(await page, { data: [tux(3)], next: null })
@@ -714,7 +714,7 @@ tap.test("the staff's list is never served to the public, nor the public's to st
   const { cache, catalog } = setUpCache()
   for (const forStaff of [true, false, true]) {
     const data = [forStaff ? { ...tux(5), onShelf: 7 } : tux(5)]
-    const list = cache.getListJson(forStaff)
+    const list = cache.getListJson({ forStaff })
     await flushPromises()
     catalog.lastRequest(null).respondWithList({ index: 10, data })
     t.strictSame(JSON.parse(String(await list)), { data })
@@ -724,9 +724,9 @@ tap.test("the staff's list is never served to the public, nor the public's to st
 tap.test('a read by staff replaces an older cached product, without caching what only staff may see', async t => {
   const product = { ...tux(4), onShelf: 7, sku: 'T-1' }
   const listReads: [read: (cache: ProductCache) => Promise<unknown>, cached?: string][] = [
-    [cache => cache.getListJson(true)],
-    [cache => cache.fetchPage(undefined, 5, true), json(tux(4))],
-    [cache => cache.fetchPage(undefined, 5, true, true)],
+    [cache => cache.getListJson({ forStaff: true })],
+    [cache => cache.fetchPage({ limit: 5, forStaff: true }), json(tux(4))],
+    [cache => cache.fetchPage({ limit: 5, forStaff: true, offSale: true })],
   ]
   for (const [read, cached] of listReads) {
     const { cache, catalog, fill } = setUpCache()

@@ -1,4 +1,12 @@
-import { bodyIdPattern, decodeRecordWrites, maxLogLineBytes, maxRecordWriteBytes } from '@bazaar/contract'
+import {
+  bodyIdPattern,
+  decodeRecordWrites,
+  maxLogLineBytes,
+  maxRecordWriteBytes,
+  RecordBodyQuery,
+  RecordUpdatesQuery,
+  SaltedBodyQuery,
+} from '@bazaar/contract'
 import type { Service } from '@bazaar/service'
 import Type from 'typebox'
 import type { ReplicatedLog } from '../log/replicated-log.ts'
@@ -8,14 +16,7 @@ import type { RecordStorage } from './record-storage.ts'
 
 const bodyLimit = maxRecordWriteBytes + maxLogLineBytes
 
-const UpdatesQuery = Type.Object({
-  after: Type.String({ pattern: '^\\d{1,16}$' }),
-  mode: Type.Optional(Type.Union([Type.Literal('wait'), Type.Literal('latest')])),
-})
-
-const BodyQuery = Type.Object({ path: Type.String() })
 const BodyParams = Type.Object({ id: Type.String({ pattern: bodyIdPattern.source }) })
-const SaltedBodyQuery = Type.Object({ ...BodyParams.properties, size: Type.String(), hash: Type.String() })
 
 export interface RecordRoutesDeps {
   readonly log: ReplicatedLog
@@ -35,7 +36,7 @@ export function registerRecordRoutes(app: Service, { log, reader, writer }: Reco
     return { version: await writer.write(key, writes) }
   })
 
-  app.get('/records', { schema: { querystring: UpdatesQuery } }, async ({ query }) => {
+  app.get('/records', { schema: { querystring: RecordUpdatesQuery } }, async ({ query }) => {
     const afterIndex = Number(query.after)
     if (query.mode === 'wait') await reader.waitForChange(afterIndex)
     if (query.mode === 'latest') await log.readBarrier()
@@ -43,7 +44,7 @@ export function registerRecordRoutes(app: Service, { log, reader, writer }: Reco
     return reader.getUpdates(afterIndex)
   })
 
-  app.get('/records/body', { schema: { querystring: BodyQuery } }, async ({ query }, reply) => {
+  app.get('/records/body', { schema: { querystring: RecordBodyQuery } }, async ({ query }, reply) => {
     const body = await reader.readBody(query.path)
     if (body === null) return reply.code(204).send()
     return reply.header('record-version', body.version).send(body.bytes)

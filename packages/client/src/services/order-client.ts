@@ -8,7 +8,7 @@ import type {
   ReplicaStatus,
   VoteRecord,
 } from '@bazaar/contract'
-import { commandEndpoint, queryEndpoint } from '@bazaar/contract'
+import { commandEndpoint, formatQuery, queryEndpoint, ReplicaLogQuery, ReplicaStatusQuery } from '@bazaar/contract'
 import type { RequestOptions } from '../transport/request-options.ts'
 import { Requester } from '../transport/requester.ts'
 import type { StatusOptions } from '../transport/slow-peers.ts'
@@ -73,7 +73,9 @@ export class OrderClient {
    * with `whileLeader`, once the replica isn't the leader.
    */
   log(after: number, options?: LogOptions): Promise<AsyncIterable<Buffer>> {
-    return this.#requester.lines(`/log?after=${after}${options?.whileLeader ? '&whileLeader' : ''}`, options)
+    const whileLeader = options?.whileLeader ? '' : undefined
+    const query = formatQuery(ReplicaLogQuery, { after: String(after), whileLeader })
+    return this.#requester.lines(`/log${query}`, options)
   }
 
   /** `GET /votes`: how the replica voted in recent elections. Empty with PostgreSQL, where replicas don't vote. */
@@ -92,7 +94,8 @@ export class OrderClient {
   }
 
   status(options?: RequestOptions & StatusOptions): Promise<ReplicaStatus> {
-    return this.#requester.get(options?.confirm ? '/status?confirm' : '/status', options)
+    const query = formatQuery(ReplicaStatusQuery, { confirm: options?.confirm ? '' : undefined })
+    return this.#requester.get(`/status${query}`, options)
   }
 
   metrics(options?: RequestOptions): Promise<string> {

@@ -1,4 +1,13 @@
-import { type BodyRef, encodeRecordWrites, type RecordUpdates, type RecordWrite } from '@bazaar/contract'
+import {
+  type BodyRef,
+  encodeRecordWrites,
+  formatQuery,
+  RecordBodyQuery,
+  type RecordUpdates,
+  RecordUpdatesQuery,
+  type RecordWrite,
+  SaltedBodyQuery,
+} from '@bazaar/contract'
 import { Requester } from '../transport/requester.ts'
 
 /** How long a replica may take to send or store one body. */
@@ -17,7 +26,7 @@ export interface RecordBody {
 
 export interface RecordUpdatesOptions {
   /** `wait`: respond at the next change, or after `recordPollMs`. `latest`: fail unless this replica is the leader. */
-  readonly mode?: 'wait' | 'latest' | undefined
+  readonly mode?: RecordUpdatesQuery['mode']
   readonly timeoutMs?: number
 }
 
@@ -34,8 +43,8 @@ export class RecordsClient {
 
   /** Returns the records that changed after this log index; with 0, all records. */
   getUpdates(afterIndex: number, { mode, timeoutMs }: RecordUpdatesOptions = {}): Promise<RecordUpdates> {
-    const modeParameter = mode === undefined ? '' : `&mode=${mode}`
-    return this.#updateRequester.get(`/records?after=${afterIndex}${modeParameter}`, { timeoutMs })
+    const query = formatQuery(RecordUpdatesQuery, { after: String(afterIndex), mode })
+    return this.#updateRequester.get(`/records${query}`, { timeoutMs })
   }
 
   /** Applies all writes or none, and returns the records' new version. A retry with the same `key` is safe. */
@@ -48,17 +57,15 @@ export class RecordsClient {
 
   /** Returns null if the record has no body. */
   async readBody(path: string): Promise<RecordBody | null> {
-    const { status, headers, bytes } = await this.#requester.bytes(
-      'GET',
-      `/records/body?${new URLSearchParams({ path })}`,
-    )
+    const query = formatQuery(RecordBodyQuery, { path })
+    const { status, headers, bytes } = await this.#requester.bytes('GET', `/records/body${query}`)
     return status === 204 ? null : { version: Number(headers['record-version']), bytes }
   }
 
   /** Returns a body with its salt, from wherever the shop keeps it. Null if no intact copy can be reached. */
   async readSaltedBody({ id, size, hash }: BodyRef): Promise<Buffer | null> {
-    const query = new URLSearchParams({ id, size: String(size), hash })
-    const { status, bytes } = await this.#requester.bytes('GET', `/records/salted-body?${query}`)
+    const query = formatQuery(SaltedBodyQuery, { id, size: String(size), hash })
+    const { status, bytes } = await this.#requester.bytes('GET', `/records/salted-body${query}`)
     return status === 204 ? null : bytes
   }
 

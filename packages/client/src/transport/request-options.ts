@@ -69,12 +69,3 @@ export function mergeRequestOptions(...sources: readonly (string | CallOptions |
 
   return { ...options, headers }
 }
-
-export function toSearchParams(query: object): URLSearchParams {
-  const params = new URLSearchParams()
-  for (const [name, value] of Object.entries(query)) {
-    if (value !== undefined) params.set(name, String(value))
-  }
-
-  return params
-}

@@ -117,7 +117,7 @@ export class CatalogMirror implements ChangeFeedListener {
 
     try {
       const { index, data } = await catalogs.read(
-        (catalog, options) => catalog.listProductsJSON(minIndex, options),
+        (catalog, options) => catalog.listProductsJSON({ index: minIndex }, options),
         catalogs.createDeadline(),
       )
       const products: Product[] = JSON.parse(data)
