@@ -101,19 +101,16 @@ t.test('headings from a database, such as category_name, are known', async t => 
     t.strictSame([listings[0]?.category, notes], ['Kitchen', ['not used: "category_id"']], heading)
   }
 
-  const { products, listings, notes } = await read(
-    'product_sku;item_title;item_price;item_description;product_image;size_name;product_color\n' +
-      'T-1;Tee;9;Soft;https://example.com/a.jpg;S;Red',
-  )
-  t.strictSame([products, notes], [[{ name: 'T-1', price: 9, title: 'Tee' }], []])
-  t.hasStrict(listings[0], {
-    description: 'Soft',
-    imageUrls: ['https://example.com/a.jpg'],
-    options: [
-      { name: 'size', values: ['S'] },
-      { name: 'color', values: ['Red'] },
-    ],
-  })
+  const { listings } = await read('Name;Price;description_html;product_image\nTee;9;Soft;https://example.com/a.jpg')
+  t.hasStrict(listings[0], { description: 'Soft', imageUrls: ['https://example.com/a.jpg'] })
 
   t.equal((await read('Name;Price;category_name;Category\nMug;9;A;B')).listings[0]?.category, 'B', 'a plain one wins')
+})
+
+t.test("a column that earlier releases left unused doesn't rename products, so a re-import adds none", async t => {
+  const { products } = await read('name;size;product_color;product_sku;price\nShirt;S;Red;X;10\nShirt;M;Red;X;10')
+  t.strictSame(
+    products.map(({ name }) => name),
+    ['Shirt - S', 'Shirt - M'],
+  )
 })

@@ -11,9 +11,6 @@ import type { ListingRemarks } from './remarks.ts'
 /** The value of a variant that the file gives none for, since a listing needs one for each of its options. */
 export const missingValue = '–'
 
-/** Customers see an option's heading, so `size_name` and `product_size` become `size`. */
-const qualifiedHeadingPattern = /^(?:(?:product|item|article)[ _-]?)?(size|colou?r|material)(?:[ _-]?name)?$/i
-
 export interface FileOption {
   name: string
   /** The order of the values, if the file states one. Otherwise, the order of the rows counts. */
@@ -44,7 +41,7 @@ export class OptionReader {
     this.#columns = getOptionColumns(table).map(value => {
       const findPartner = (columns: number[]) => columns.find(column => getNumber(column) === getNumber(value)) ?? -1
       const { optionName, optionOrder } = table.columns
-      const heading = toSingleLine(table.headers[value] ?? '').replace(qualifiedHeadingPattern, '$1')
+      const heading = toSingleLine(table.headers[value] ?? '')
 
       return { heading, value, name: findPartner(optionName), order: findPartner(optionOrder) }
     })

@@ -76,9 +76,6 @@ export const headerAliases = {
     'artnr artno artikelcode ref refinterne refarticle codearticle codart codicearticolo',
     // If a file has both `name` and `title`, as Bazaar's own exports do, the column `name` holds the SKU.
     'name+title',
-    'productsku',
-    'itemsku',
-    'skucode',
   ],
   group: [],
   type: [],
@@ -127,8 +124,6 @@ export const headerAliases = {
     'title producttitle bezeichnung artikelbezeichnung produktbezeichnung designation libelle titre titel titulo titolo',
     'nameofthearticle nameoftheproduct namedesartikels namedesprodukts namedesproduktes nomdelarticle nombredelarticulo nombredelproducto nomedellarticolo nomedelprodotto nomearticolo nomeprodotto nomedoartigo nomedoproduto naamvanhetartikel naamvanhetproduct',
     'product article item produkt artikel produit producto articulo prodotto articolo produto artigo',
-    'itemtitle',
-    'articletitle',
   ],
 } satisfies Record<string, readonly string[]>
 

@@ -20,7 +20,7 @@ export const listingHeaderAliases = {
   ],
   description: [
     'bodyhtml description productdescription longdescription beschreibung produktbeschreibung artikelbeschreibung descripcion descrizione beschrijving omschrijving descricao',
-    `descriptionhtml descriptionlong fulldescription ${prefixed('description longdescription')}`,
+    `descriptionhtml descriptionlong fulldescription ${prefixed('longdescription')}`,
   ],
   category: [
     'category categories productcategory kategorie kategorien warengruppe categorie categoria categorias categorieen',
@@ -65,7 +65,6 @@ export const listingHeaderAliases = {
       'variation variations varianten variantes varianti variacion variazione variatie variacao ' +
       'size große grosse groesse taille talla tamano taglia misura maat tamanho ' +
       'color colour farbe couleur colore kleur cor material matiere materiale materiaal style stil estilo stile stijl format formato',
-    `sizename colorname colourname materialname ${prefixed('size color colour material')}`,
   ],
   id: [
     'id token productid itemid articleid jeton identifiant identificador identificativo',
