@@ -71,13 +71,15 @@ export class PaymentSystem {
     const waitingRefunds = new WaitingRefunds({ account, orders, records, wallClock })
     const isCaughtUp = () => this.catchUp.isDone
 
-    const onSettled: SettlerDeps['onSettled'] = async (order, { session, refunds }, isNewSale) => {
-      sessions.remember(session)
-      if (isNewSale && session.total > 0) allowance.countSale()
+    const onSettled: SettlerDeps['onSettled'] = async (order, snapshot, isNewSale) => {
+      if (snapshot !== null) {
+        sessions.remember(snapshot.session)
+        if (isNewSale && snapshot.session.total > 0) allowance.countSale()
+      }
 
       // The order is already settled, so a failure here mustn't look as if its refund had failed.
       const task = new BackgroundTask('note a refund that waits for funds', deps)
-      await task.attempt(() => waitingRefunds.record(order.number, refunds))
+      await task.attempt(() => waitingRefunds.record(order.number, snapshot?.refunds ?? []))
     }
     const settler = new Settler({ account, orders, checkoutImport, isJobRunner, onSettled, clock, wallClock })
 

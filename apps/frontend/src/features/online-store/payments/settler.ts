@@ -22,10 +22,10 @@ const maxReasonLength = 300
 export interface SettlerDeps extends PaymentBasics<'account' | 'orders' | 'isJobRunner' | 'wallClock' | 'clock'> {
   readonly checkoutImport: Pick<CheckoutImport, 'save'>
   /**
-   * Called after an order has been settled, unless Stripe had no session for it. `isNewSale` is true if the order went
-   * from unpaid to paid in this settlement.
+   * Called after each settlement. `snapshot` is null if Stripe has no such session, and `isNewSale` is true if this
+   * settlement has recorded the payment.
    */
-  readonly onSettled: (order: StoreOrder, snapshot: PaymentSnapshot, isNewSale: boolean) => Promise<void>
+  readonly onSettled: (order: StoreOrder, snapshot: PaymentSnapshot | null, isNewSale: boolean) => Promise<void>
 }
 
 /**
@@ -120,7 +120,7 @@ export class Settler {
     }
 
     const isNewSale = !wasPaid(order) && wasPaid(settlement.order)
-    if (settlement.snapshot !== null) await this.#deps.onSettled(settlement.order, settlement.snapshot, isNewSale)
+    await this.#deps.onSettled(settlement.order, settlement.snapshot, isNewSale)
     return settlement.order
   }
 

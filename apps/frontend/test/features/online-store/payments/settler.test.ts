@@ -37,13 +37,17 @@ async function setUpCart(maxFormat = 9, hasExpired = false) {
     },
   }
 
-  /** For each settlement that has read the session, whether it was a new sale. */
+  /** For each settlement, whether it was a new sale. */
   const newSales: boolean[] = []
+  const snapshots: unknown[] = []
   const settler = new Settler({
     account: { stripe: gateway, currency: 'EUR', paymentWindowMs: 15 * minuteMs, isOwnShopTag: tag => tag === 'own' },
     orders,
     checkoutImport: { save: async () => {} },
-    onSettled: async (_order, _snapshot, isNewSale: boolean) => newSales.push(isNewSale),
+    onSettled: async (_order, snapshot, isNewSale: boolean) => {
+      snapshots.push(snapshot)
+      newSales.push(isNewSale)
+    },
     isJobRunner: () => true,
     wallClock: shop.now,
     clock: systemClock,
@@ -69,7 +73,7 @@ async function setUpCart(maxFormat = 9, hasExpired = false) {
   const deadline = shop.now() + 15 * minuteMs
   await orders.updatePayment(cart, { payment: { sessionId: 'cs_1', status: 'open', isTest: false, deadline } })
 
-  return { shop, stripe, gateway, settler, requests, urgencies, refundKeys, newSales, read, edit, settle }
+  return { shop, stripe, gateway, settler, requests, urgencies, refundKeys, newSales, snapshots, read, edit, settle }
 }
 
 /** A cart that an older release opened, and may have let expire, in a shop that has been upgraded since. */
@@ -259,7 +263,15 @@ t.test("a session that Stripe doesn't have isn't taken for closed, since another
   const { gateway, settler, read, newSales } = await setUpCart()
   gateway.expireSession = gateway.readPayment = async () => null
   t.hasStrict(await settler.closeSession(await read()), { isClosed: false, order: { state: 'held' } })
-  t.strictSame(newSales, [])
+  t.strictSame(newSales, [false])
+})
+
+t.test('a payment that Stripe no longer has is reported too, so that an alert about its refund can end', async t => {
+  const { gateway, settle, snapshots } = await setUpSale()
+  gateway.readPayment = async () => null
+  snapshots.length = 0
+  await settle()
+  t.strictSame(snapshots, [null])
 })
 
 t.test("a waiting customer's requests go ahead of the background work", async t => {
