@@ -27,9 +27,9 @@ export interface PrimaryState {
 }
 
 /**
- * Sorts the servers so that the one with the newest log comes first. An old primary comes last, however long its log
- * is, if it's waiting for a standby and a server on a later timeline has all the writes that it's known to have
- * confirmed.
+ * Sorts the servers so that the one with the newest log comes first. A primary that has been replaced comes last,
+ * however long its log is. A primary counts as replaced if it's waiting for a standby, and a server on a later timeline
+ * has every write that this primary is known to have confirmed.
  */
 export function rankPrimaries<Primary extends PrimaryState>(primaries: readonly Primary[]): Primary[] {
   const isReplaced = (primary: Primary): boolean =>

@@ -16,9 +16,9 @@ import { hasConfirmedMore, type PrimaryState, rankPrimaries } from './primary-ra
 const defaultQueryTimeoutMs = 10_000
 
 /**
- * When several servers accept writes, the chosen one may have to prove with a test write that its standby still
- * confirms writes. This is the timeout for that write. It's longer than the one second after which
- * `isWaitingForStandby` reports a stuck write, so the next attempt to connect sees that this one got stuck.
+ * When several servers accept writes, the chosen one may have to pass a test write, to prove that its standby still
+ * confirms writes. This is that write's timeout. `isWaitingForStandby` reports a write only after it has waited for a
+ * second. The timeout is longer, so that the next attempt to connect sees a test write that got stuck.
  */
 const confirmationTimeoutMs = 1500
 

@@ -14,8 +14,8 @@ import type { Settler } from './settler.ts'
 import { withPayment } from './store-orders.ts'
 
 /**
- * Each run checks the payments made since this long before the previous run. A refund can still fail after 30 days, so
- * a payment that was fine last time may have changed.
+ * Each run checks the sessions created since the previous run began, and goes this much further back. A refund can take
+ * up to 30 days to fail, so a payment that was fine last time may have changed.
  */
 const windowMs = 30 * dayMs
 
