@@ -19,7 +19,7 @@ export type {
   SkippedProduct,
 } from './model/types.ts'
 export { formatErrorList, formatTruncatedList, type ImportedProduct, quoteValue } from './model/validation.ts'
-export { formatLabelsCsv, selectLabelOrders, splitLabelFiles } from './shipping/labels.ts'
+export { formatLabelsCsv, needsParcel, selectLabelOrders, splitLabelFiles } from './shipping/labels.ts'
 export { describeObstacle, isForPickup } from './shipping/obstacles.ts'
 export { parseTrackingFile, type TrackingFile } from './shipping/tracking-file.ts'
 export { planTracking, type TrackingPlan } from './shipping/tracking-plan.ts'

@@ -1,6 +1,6 @@
 import { format, parse } from 'node:path'
 import { getHoldReason, type HoldReason, isPickup, type OrderWithBuyer } from '@bazaar/contract'
-import { formatLabelsCsv, formatTruncatedList, selectLabelOrders, splitLabelFiles } from '@bazaar/products'
+import { formatLabelsCsv, formatTruncatedList, needsParcel, selectLabelOrders, splitLabelFiles } from '@bazaar/products'
 import { pluralize, writeOutputAtomically } from '@bazaar/terminal'
 
 const holdLabels: Readonly<Record<HoldReason, string>> = {
@@ -26,9 +26,7 @@ export async function writeLabelFiles(
   orders: readonly OrderWithBuyer[],
   skusWithoutShipping: ReadonlySet<string>,
 ): Promise<void> {
-  const hasParcel = ({ lines }: OrderWithBuyer) =>
-    lines.some(({ name, quantity, returned }) => returned < quantity && !skusWithoutShipping.has(name))
-
+  const hasParcel = (order: OrderWithBuyer) => needsParcel(order, skusWithoutShipping)
   const selected = selectLabelOrders(orders).filter(hasParcel)
   const isSingleFile = file === '-' || file.startsWith('/dev/') || selected.length === 0
   const groups = isSingleFile ? [selected] : splitLabelFiles(selected)

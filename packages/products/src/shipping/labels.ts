@@ -34,6 +34,10 @@ export function selectLabelOrders<Order extends LabelOrder>(orders: readonly Ord
   return orders.filter(order => getHoldReason(order) === null && !isPickup(order) && hasAddress(order))
 }
 
+/** Whether any of the order's unreturned items needs shipping, unlike a ticket. */
+export const needsParcel = ({ lines }: Pick<LabelOrder, 'lines'>, skusWithoutShipping: ReadonlySet<string>): boolean =>
+  lines.some(({ name, quantity, returned }) => returned < quantity && !skusWithoutShipping.has(name))
+
 /** Groups the orders that get a label into as many files as label services need. */
 export function splitLabelFiles<Order extends LabelOrder>(orders: readonly Order[]): Order[][] {
   const selected = selectLabelOrders(orders)

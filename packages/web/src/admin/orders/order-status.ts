@@ -120,6 +120,9 @@ function getProgress(order: OrderDetails): OrderProgress {
   return isPickup(order) ? 'readyForPickup' : 'fulfilled'
 }
 
-/** A pay-later order for tickets has nothing to ship either, but it may have been paid by bank transfer. */
+/**
+ * A Register order counts as sold in person, unless it has only items without shipping, such as tickets, and wasn't
+ * paid by cash or card.
+ */
 const isSoldInPerson = (order: OrderDetails): boolean =>
   isRegisterOrder(order) && (paymentMethodLabels.has(order.data?.payment ?? '') || hasParcel(order))

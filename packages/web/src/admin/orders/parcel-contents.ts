@@ -1,5 +1,6 @@
 /** Tells what goes into an order's parcel from what needs no shipping, such as a workshop seat. */
 import type { OrderCounts, OrderWithBuyer } from '@bazaar/contract'
+import { needsParcel } from '@bazaar/products'
 import { signal } from '@preact/signals'
 import { apiPoll } from '../../shared/api.ts'
 import { getUnreturnedLines, type UnreturnedLine } from '../orders/order-helpers.ts'
@@ -16,7 +17,7 @@ export const needsShipping = (sku: string): boolean => !skusWithoutShipping.valu
 export const getParcelLines = (order: OrderWithBuyer): UnreturnedLine[] =>
   getUnreturnedLines(order).filter(({ name }) => needsShipping(name))
 
-export const hasParcel = (order: OrderWithBuyer): boolean => getParcelLines(order).length > 0
+export const hasParcel = (order: OrderWithBuyer): boolean => needsParcel(order, skusWithoutShipping.value)
 
 let startedLoads = 0
 let latestAppliedLoad = 0
