@@ -8,7 +8,12 @@ import {
   parsePeriod,
   toPeriodId,
 } from '../src/admin/sales/period.ts'
-import { listProductTotals, splitNetPayments } from '../src/admin/sales/product-totals.ts'
+import {
+  explainDifference,
+  hasNetPayments,
+  listProductTotals,
+  splitNetPayments,
+} from '../src/admin/sales/product-totals.ts'
 import { joinReports } from '../src/admin/sales/sales-report.ts'
 
 function createReport(date: string, name: string, amount: number) {
@@ -148,4 +153,24 @@ t.test('one amount is the difference between the products with their adjustments
   t.equal(split(25, 0).difference, -4.9, 'shipping was refunded too')
   t.equal(split(25, 30).difference, -34.9, 'and a dispute was lost')
   t.equal(split(0, 0).difference, 20.1, 'the return was an exchange')
+})
+
+const emptyReport = { ...createReport('2026-12-20', 'Kite', 0), data: [] }
+
+t.test('the difference is explained by returns only if they caused it', async t => {
+  const explain = (figures: object) => explainDifference({ ...emptyReport, ...figures })
+  const less = 'You paid back less than the value of the returned items.'
+  const cameBack = 'Money came back from a failed refund or a reversed dispute.'
+
+  t.equal(explain({ refund: 20, refunded: 25 }), 'You paid back more than the value of the returned items.')
+  t.equal(explain({ refund: 20, refunded: 5 }), less)
+  t.equal(explain({ refunded: -20 }), cameBack)
+  t.equal(explain({ chargedBack: -30 }), cameBack)
+  t.equal(explain({ refund: 20, refunded: 20, chargedBack: -30 }), cameBack)
+  t.equal(explain({ refund: 20, chargedBack: -30 }), `${less} ${cameBack}`)
+})
+
+t.test('a period with only a goodwill refund has an amount to show', async t => {
+  t.equal(hasNetPayments(emptyReport), false)
+  t.equal(hasNetPayments({ ...emptyReport, refunded: 5 }), true)
 })

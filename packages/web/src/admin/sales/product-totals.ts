@@ -2,6 +2,7 @@ import type { Sales } from '@bazaar/client'
 import type { Listing } from '@bazaar/contract'
 import { sumAmounts } from '@bazaar/contract/api/money'
 import { sumOtherRefunds } from '@bazaar/products'
+import { t } from '../../shared/i18n.ts'
 
 /** What buyers kept of a SKU: returned items and canceled orders are subtracted. */
 export interface SkuTotal {
@@ -67,4 +68,22 @@ export function splitNetPayments(report: Sales): { products: number; adjustments
     adjustments: sumAmounts([...report.extras.map(({ total }) => total), report.otherExtras]),
     difference: sumAmounts([-sumOtherRefunds(report)]),
   }
+}
+
+/** A period without products may still have an amount to show, such as a goodwill refund. */
+export const hasNetPayments = (report: Sales): boolean =>
+  Object.values(splitNetPayments(report)).some(amount => amount !== 0)
+
+/** Says why the `difference` of `splitNetPayments` isn't zero. */
+export function explainDifference(report: Sales): string {
+  if (sumOtherRefunds(report) > 0) return t('You paid back more than the value of the returned items.')
+
+  // A total is negative if money that was paid back in an earlier period has come back in this one.
+  const totals = [report.refunded, report.chargedBack]
+  const paidBack = sumAmounts(totals.filter(total => total > 0))
+
+  const reasons: string[] = []
+  if (paidBack < report.refund) reasons.push(t('You paid back less than the value of the returned items.'))
+  if (totals.some(total => total < 0)) reasons.push(t('Money came back from a failed refund or a reversed dispute.'))
+  return reasons.join(' ')
 }

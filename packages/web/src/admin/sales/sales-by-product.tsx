@@ -8,7 +8,13 @@ import { userCan } from '../state/shop-info.ts'
 import { Button } from '../ui/button.tsx'
 import { Card, Notice, SumRow } from '../ui/layout.tsx'
 import { Thumbnail } from '../ui/thumbnail.tsx'
-import { listProductTotals, type ProductTotal, splitNetPayments } from './product-totals.ts'
+import {
+  explainDifference,
+  hasNetPayments,
+  listProductTotals,
+  type ProductTotal,
+  splitNetPayments,
+} from './product-totals.ts'
 import { getNetSales } from './sales-report.ts'
 
 /** How many products are on screen until the seller asks for all of them. A printout always has all. */
@@ -20,7 +26,8 @@ export function SalesByProduct({ report }: { report: Sales }) {
   const hasListings = customListings.value !== null
 
   const products = listProductTotals(report.data, listingsBySku.value)
-  if (products.length === 0 || (!hasListings && error === null)) return null
+  const isEmpty = products.length === 0 && !hasNetPayments(report)
+  if (isEmpty || (!hasListings && error === null)) return null
 
   const isTruncated = !showsAll && products.length > topProductCount
   const showAllLabel = t('Show all {count}', { count: products.length })
@@ -87,11 +94,7 @@ function ProductSums({ report }: { report: Sales }) {
   const differenceLabel = (
     <>
       {t('Other refunds and lost disputes')}
-      <small>
-        {difference < 0
-          ? t('You paid back more than the value of the returned items.')
-          : t('You paid back less than the value of the returned items.')}
-      </small>
+      <small>{explainDifference(report)}</small>
     </>
   )
 
