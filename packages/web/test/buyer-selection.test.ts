@@ -2,6 +2,7 @@ import './fixtures/browser-globals.ts'
 import t from 'tap'
 import { getBuyerSelection } from '../src/admin/buyers/buyer-selection.ts'
 import { planProductRefund } from '../src/admin/buyers/product-refund-plan.ts'
+import { refundProduct } from '../src/admin/buyers/refund-run.ts'
 
 const variants = [
   { name: 'FRI', values: ['Friday'] },
@@ -81,4 +82,52 @@ t.test('an order that is checked again drops out once it is refunded, unless it 
 
   select('revue').setOrders([refunded], true)
   t.equal(select('revue').has(refunded), true)
+})
+
+const bothReturned = (price: number) => ({ paid: 30 + price, lines: [line('FRI', 1), line('LP', 1, price)] })
+
+t.test('an order starts unchecked if what it is owed may be for another item', async t => {
+  for (const price of [20, 30, 50]) {
+    t.equal(startsChecked({ ...bothReturned(price), refunded: 30 }), false, `refunded, and ${price} is due`)
+    t.equal(startsChecked({ ...bothReturned(price), waived: 30 }), false, `waived, and ${price} is due`)
+    t.equal(startsChecked(bothReturned(price)), true, 'both are due')
+  }
+
+  t.equal(startsChecked({ ...returned, refunded: 30, state: 'cancelled' }), false, 'the record was canceled')
+  for (const price of [20, 50]) {
+    t.equal(startsChecked({ ...bothReturned(price), refunded: price }), true, 'only the ticket is due')
+  }
+})
+
+t.test('an interrupted run finds its order, even if a refunded record cost as much as the ticket', async t => {
+  const before = createRow({ number: 7, lines: [line('FRI'), line('LP', 1)], refunded: 30 })
+  const after = createRow({ number: 7, ...bothReturned(30), refunded: 30 })
+  t.equal(select('tour').has(after), false)
+
+  // The shop records the return, and then rejects the request for the refund.
+  const { fetch } = globalThis
+  t.teardown(() => Object.assign(globalThis, { fetch }))
+  globalThis.fetch = async (url, options) => {
+    if (String(url).endsWith('/refund')) return Response.json({ error: { reason: 'INVALID' } }, { status: 400 })
+    return Response.json({ data: options?.method === 'PATCH' ? after.order : before.order })
+  }
+
+  const options = { skus: ['FRI', 'SAT'], signal: new AbortController().signal, onProgress: () => {} }
+  t.strictSame((await refundProduct([before], options)).finished, [])
+  t.equal(select('tour').has(after), true)
+  t.hasStrict(after.plan, { status: 'ready', amount: 30 })
+})
+
+t.test('the choices for a bare SKU hold once it has a listing, and can be changed there', async t => {
+  const bare = () => getBuyerSelection({ key: 'SUN', title: 'Sunday' } as never)
+  const listing = { id: 'matinee', variants: [...variants, { name: 'SUN', values: ['Sunday'] }] }
+  const listed = () => getBuyerSelection({ key: 'FRI', title: 'Matinee', listing } as never)
+  const row = createRow()
+
+  bare().setOrders([row], false)
+  bare().setArchiving(false)
+  t.strictSame([listed().has(row), listed().wantsArchiving], [false, false])
+
+  listed().setOrders([row], true)
+  t.strictSame([listed().has(row), listed().wantsArchiving], [true, false])
 })

@@ -89,3 +89,12 @@ export function saveAccessToken(token: string | null, isSession = false): void {
 
   accessToken.value = token
 }
+
+/** Calls the listener whenever this tab loses its token, also if the user signed out in another tab. */
+export function onSignOut(listener: () => void): void {
+  let hadToken = false
+  accessToken.subscribe(token => {
+    if (hadToken && token === null) listener()
+    hadToken = token !== null
+  })
+}

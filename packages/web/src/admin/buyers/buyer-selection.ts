@@ -1,11 +1,13 @@
-/** What the seller has chosen among a product's buyers. It lasts as long as the tab, so that they can open an order. */
-import { persistedSignal, setMapEntry } from '../../shared/storage.ts'
+/** What the seller has chosen among a product's buyers. The tab keeps it until they sign out, so they can open an order. */
+import { onSignOut, persistedSignal } from '../../shared/storage.ts'
 import { isRefundUnderway } from '../orders/order-status.ts'
 import { getOwedAmount, selectAllItems } from '../orders/refund-plan.ts'
 import type { ProductGroup } from '../products/store-order.ts'
 import { toggleInSet } from '../ui/selection.ts'
+import { hasBegunRefund } from './begun-refunds.ts'
 import { listVariants, type Variant } from './guests.ts'
 import type { ProductOrder } from './product-orders.ts'
+import { mayBeDueForOtherItems } from './product-refund-plan.ts'
 
 interface StoredChoices {
   readonly skippedSkus: readonly string[]
@@ -28,14 +30,21 @@ export interface BuyerSelection {
   readonly setArchiving: (wantsArchiving: boolean) => void
 }
 
-const noChoices: StoredChoices = { skippedSkus: [], orders: {}, wantsArchiving: true }
 const choicesByProduct = persistedSignal<ReadonlyMap<string, StoredChoices>>('buyer-choices', new Map())
+onSignOut(() => (choicesByProduct.value = new Map()))
 
 export function getBuyerSelection(product: ProductGroup): BuyerSelection {
   // A product's `key` is its first SKU, which changes when that variant is archived.
   const id = product.listing === undefined ? `sku ${product.key}` : `listing ${product.listing.id}`
-  const choices = choicesByProduct.value.get(id) ?? noChoices
-  const save = (change: Partial<StoredChoices>) => setMapEntry(choicesByProduct, id, { ...choices, ...change })
+
+  // The seller may have made choices for a bare SKU before it joined this listing.
+  const ids = new Set([id, ...listVariants(product).map(({ name }) => `sku ${name}`)])
+  const choices = mergeChoices([...ids].flatMap(key => choicesByProduct.value.get(key) ?? []))
+
+  const save = (change: Partial<StoredChoices>) => {
+    const otherProducts = [...choicesByProduct.peek()].filter(([key]) => !ids.has(key))
+    choicesByProduct.value = new Map(otherProducts).set(id, { ...choices, ...change })
+  }
 
   const skippedSkus = new Set(choices.skippedSkus)
   const variants = listVariants(product).filter(({ name }) => !skippedSkus.has(name))
@@ -65,11 +74,26 @@ export function getBuyerSelection(product: ProductGroup): BuyerSelection {
   }
 }
 
+/** Where they differ, whatever the seller unchecked stays unchecked. */
+function mergeChoices(choices: readonly StoredChoices[]): StoredChoices {
+  const orders: Record<string, boolean> = {}
+  for (const [number, isChecked] of choices.flatMap(({ orders }) => Object.entries(orders))) {
+    orders[number] = isChecked && orders[number] !== false
+  }
+
+  return {
+    skippedSkus: choices.flatMap(({ skippedSkus }) => skippedSkus),
+    orders,
+    wantsArchiving: choices.every(({ wantsArchiving }) => wantsArchiving),
+  }
+}
+
 /**
- * A customer who returned these items and is owed nothing, as after an exchange, needs no refund and no message. An
- * interrupted run also leaves orders without the items, but those still have a refund or a cancellation ahead.
+ * A customer who returned these items and is owed nothing for them, as after an exchange, needs no refund or message.
+ * An interrupted run also leaves orders without the items, but those still have a refund or a cancellation ahead.
  */
 function startsChecked({ order, plan }: ProductOrder, skus: readonly string[]): boolean {
+  if (mayBeDueForOtherItems(order, skus) && !hasBegunRefund(order, skus)) return false
   if (plan.status !== 'review') return plan.status !== 'done'
 
   const keptItems = selectAllItems(order)

@@ -99,6 +99,26 @@ export function planProductRefund(order: OrderDetails, skus: readonly string[]):
 export const needsCancellation = (order: OrderDetails): boolean =>
   order.state === 'placed' && order.packed !== true && selectAllItems(order).size === 0
 
+/**
+ * Whether these SKUs were returned, and what is due may be for other items alone. An order doesn't record which return
+ * a refund was for, so this is also true if the amount fits both.
+ */
+export function mayBeDueForOtherItems(order: OrderDetails, skus: readonly string[]): boolean {
+  const countTakenBack = ({ quantity, returned }: OrderLine) => (order.state === 'cancelled' ? quantity : returned)
+  const chosen = order.lines.filter(({ name }) => skus.includes(name))
+  const others = order.lines.filter(line => !skus.includes(line.name) && countTakenBack(line) > 0)
+  const due = getOutstandingRefund(order)
+  if (due === 0 || others.length === 0 || chosen.some(({ quantity, returned }) => returned < quantity)) return false
+
+  const issued = sumIssuedRefunds(order)
+  const { shipping, goodwill } = sumRefundsByPurpose(order, issued)
+  const settled = sumAmounts([issued, -shipping, -goodwill, order.waived ?? 0])
+  if (settled < sumAmounts(chosen.map(line => getUnitsValue(order, line, line.quantity)))) return false
+
+  const otherValues = listUnrefundedValues(order, others, countTakenBack)
+  return !isProductValue(order, skus, due) || includesAmount(order, otherValues, due)
+}
+
 /** With one of these, it's uncertain whether the customer has their money, whatever the totals say. */
 function findPaymentProblem(order: OrderDetails): ReviewReason | null {
   if (order.payment?.dispute || order.payment?.chargedBack) return 'disputed'
@@ -115,19 +135,28 @@ function findSpecialCase(order: OrderDetails): ReviewReason | null {
   return order.waived ? 'waived' : null
 }
 
-/** In a currency with only whole units, this accepts the value rounded either way, as earlier refunds may require. */
 function isProductValue(order: OrderDetails, skus: readonly string[], amount: number): boolean {
-  const values = listUnrefundedValues(order, skus)
+  const lines = order.lines.filter(({ name }) => skus.includes(name))
+  const values = listUnrefundedValues(order, lines, ({ quantity }) => quantity)
+  return includesAmount(order, values, amount)
+}
+
+/** In a currency with only whole units, this accepts the value rounded either way, as earlier refunds may require. */
+function includesAmount(order: OrderDetails, values: ReadonlySet<number>, amount: number): boolean {
   if (!isWholeUnitCurrency(order.payment?.currency)) return values.has(amount)
   return [...values].some(value => Math.abs(value - amount) < 1)
 }
 
-/** What the product's unrefunded units may cost. An order doesn't record which of its returned units were refunded. */
-function listUnrefundedValues(order: OrderDetails, skus: readonly string[]): ReadonlySet<number> {
+/** What the lines' unrefunded units may cost. An order doesn't record which of its returned units were refunded. */
+function listUnrefundedValues(
+  order: OrderDetails,
+  lines: readonly OrderLine[],
+  countUnits: (line: OrderLine) => number,
+): ReadonlySet<number> {
   let values = new Set([0])
 
-  for (const line of order.lines.filter(({ name }) => skus.includes(name))) {
-    const lineValue = getUnitsValue(order, line, line.quantity)
+  for (const line of lines) {
+    const lineValue = getUnitsValue(order, line, countUnits(line))
     const remainders = Array.from({ length: line.returned + 1 }, (_, refundedUnits) =>
       sumAmounts([lineValue, -getUnitsValue(order, line, refundedUnits)]),
     )

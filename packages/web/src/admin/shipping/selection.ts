@@ -1,10 +1,11 @@
 import type { OrderWithBuyer } from '@bazaar/contract'
 import { computed } from '@preact/signals'
-import { persistedSignal } from '../../shared/storage.ts'
+import { onSignOut, persistedSignal } from '../../shared/storage.ts'
 import { toggleInSet } from '../ui/selection.ts'
 import { parcelOrders } from './ship-orders.ts'
 
 export const selectedNumbers = persistedSignal<ReadonlySet<number>>('chosen', new Set())
+onSignOut(() => (selectedNumbers.value = new Set()))
 
 /** An order that goes on hold or is shipped elsewhere drops out of the selection. */
 export const selectedOrders = computed(() =>
