@@ -5,7 +5,7 @@ import { sumOtherRefunds } from '@bazaar/products'
 import { t } from '../../shared/i18n.ts'
 
 /** What buyers kept of a SKU: returned items and canceled orders are subtracted. */
-export interface SkuTotal {
+interface SkuTotal {
   name: string
   title: string
   units: number
