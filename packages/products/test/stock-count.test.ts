@@ -80,7 +80,12 @@ t.test('products are also found by their titles and options', async t => {
 })
 
 t.test('the counted column wins over the expected one, unless the owner chooses', async t => {
-  for (const text of ['SKU,Count\nMUG,7', 'SKU,On hand,Counted quantity\nMUG,5,7', 'SKU;Bestand;Gezählt\nMUG;5;7']) {
+  for (const text of [
+    'SKU,Count\nMUG,7',
+    'SKU,Stock,Count\nMUG,5,7',
+    'SKU,On hand,Counted quantity\nMUG,5,7',
+    'SKU;Bestand;Gezählt\nMUG;5;7',
+  ]) {
     t.strictSame((await plan(text)).counts, [mugCount], text)
   }
 

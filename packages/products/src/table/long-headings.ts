@@ -126,11 +126,9 @@ export function mapCountHeading(
     findUnknownColumns(headers, mapping).filter(column => pattern.test(toLetters(headers[column] ?? '')))
 
   const counted = findMatches(countedPattern)
-  if (counted.length === 1) mapping.columns.quantity = counted
+  const matches = counted.length > 0 ? counted : findMatches(/^count$/)
+  if (matches.length === 1) mapping.columns.quantity = matches
   mapLongHeading('quantity', headers, dataRows, mapping)
-
-  const counts = findMatches(/^count$/)
-  if (mapping.columns.quantity.length === 0 && counts.length === 1) mapping.columns.quantity = counts
 }
 
 /** Narrows the headings of numeric columns to those that the owner most likely means. */
