@@ -348,6 +348,7 @@ t.test('a refund that staff pay is recorded with its method, and its total leave
   const inPerson = ['cash', 'card', 'paypal', undefined].map(payment => ({ data: { payment } }))
   t.strictSame([order, ...inPerson].map(getDefaultRefundMethod), [undefined, 'cash', 'card', undefined, undefined])
   t.equal(getDefaultRefundMethod(createOrder({ status: 'paidOutside' })), 'other')
+  t.equal(getDefaultRefundMethod({ ...createOrder({ status: 'paidOutside' }), data: { payment: 'other' } }), 'other')
 })
 
 t.test("shipping that a failed refund still has to cover isn't offered again", async t => {

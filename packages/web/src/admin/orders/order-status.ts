@@ -120,9 +120,6 @@ function getProgress(order: OrderDetails): OrderProgress {
   return isPickup(order) ? 'readyForPickup' : 'fulfilled'
 }
 
-/**
- * A Register order counts as sold in person, unless it has only items without shipping, such as tickets, and wasn't
- * paid by cash or card.
- */
+/** A Register order with nothing to ship, such as tickets, counts as sold in person only if paid by cash or card. */
 const isSoldInPerson = (order: OrderDetails): boolean =>
   isRegisterOrder(order) && (paymentMethodLabels.has(order.data?.payment ?? '') || hasParcel(order))

@@ -179,7 +179,7 @@ export function splitRefund(order: OrderDetails, selection: RefundSelection, amo
 export function getDefaultRefundMethod({ payment, data }: OrderDetails): RefundMethod | undefined {
   if (payment?.status === 'paid') return undefined
   if (data?.payment === 'cash' || data?.payment === 'card') return data.payment
-  return payment !== undefined && data?.payment === undefined ? 'other' : undefined
+  return payment !== undefined && (data?.payment ?? 'other') === 'other' ? 'other' : undefined
 }
 
 /** The change that records money that staff paid back. Unlike a total for Stripe, it leaves out pending refunds. */
