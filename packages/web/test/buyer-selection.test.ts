@@ -2,7 +2,6 @@ import './fixtures/browser-globals.ts'
 import t from 'tap'
 import { getBuyerSelection } from '../src/admin/buyers/buyer-selection.ts'
 import { planProductRefund } from '../src/admin/buyers/product-refund-plan.ts'
-import { refundProduct } from '../src/admin/buyers/refund-run.ts'
 
 const variants = [
   { name: 'FRI', values: ['Friday'] },
@@ -86,36 +85,30 @@ t.test('an order that is checked again drops out once it is refunded, unless it 
 
 const bothReturned = (price: number) => ({ paid: 30 + price, lines: [line('FRI', 1), line('LP', 1, price)] })
 
-t.test('an order starts unchecked if what it is owed may be for another item', async t => {
-  for (const price of [20, 30, 50]) {
+t.test('an order starts unchecked if what it is owed is for another item', async t => {
+  for (const price of [20, 50]) {
     t.equal(startsChecked({ ...bothReturned(price), refunded: 30 }), false, `refunded, and ${price} is due`)
     t.equal(startsChecked({ ...bothReturned(price), waived: 30 }), false, `waived, and ${price} is due`)
     t.equal(startsChecked(bothReturned(price)), true, 'both are due')
   }
 
-  t.equal(startsChecked({ ...returned, refunded: 30, state: 'cancelled' }), false, 'the record was canceled')
+  const canceled = { paid: 50, lines: [line('FRI', 1), line('LP', 0, 20)], refunded: 30, state: 'cancelled' }
+  t.equal(startsChecked(canceled), false, 'the record was canceled')
   for (const price of [20, 50]) {
     t.equal(startsChecked({ ...bothReturned(price), refunded: price }), true, 'only the ticket is due')
   }
 })
 
 t.test('an interrupted run finds its order, even if a refunded record cost as much as the ticket', async t => {
-  const before = createRow({ number: 7, lines: [line('FRI'), line('LP', 1)], refunded: 30 })
-  const after = createRow({ number: 7, ...bothReturned(30), refunded: 30 })
-  t.equal(select('tour').has(after), false)
+  const row = createRow({ ...bothReturned(30), refunded: 30 })
+  t.equal(select('tour').has(row), true)
+  t.hasStrict(row.plan, { status: 'ready', amount: 30 })
+})
 
-  // The shop records the return, and then rejects the request for the refund.
-  const { fetch } = globalThis
-  t.teardown(() => Object.assign(globalThis, { fetch }))
-  globalThis.fetch = async (url, options) => {
-    if (String(url).endsWith('/refund')) return Response.json({ error: { reason: 'INVALID' } }, { status: 400 })
-    return Response.json({ data: options?.method === 'PATCH' ? after.order : before.order })
-  }
-
-  const options = { skus: ['FRI', 'SAT'], signal: new AbortController().signal, onProgress: () => {} }
-  t.strictSame((await refundProduct([before], options)).finished, [])
-  t.equal(select('tour').has(after), true)
-  t.hasStrict(after.plan, { status: 'ready', amount: 30 })
+t.test('an order starts checked if the ticket may be among what it is owed, or a refund has failed', async t => {
+  const lines = [line('FRI', 1), line('LP', 1, 50), line('CD', 1, 10)]
+  t.equal(startsChecked({ paid: 90, lines, refunded: 50 }), true)
+  t.equal(startsChecked({ ...bothReturned(20), refunded: 30, payment: { failedRefund: { total: 50 } } }), true)
 })
 
 t.test('the choices for a bare SKU hold once it has a listing, and can be changed there', async t => {

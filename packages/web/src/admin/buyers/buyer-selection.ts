@@ -1,13 +1,12 @@
-/** What the seller has chosen among a product's buyers. The tab keeps it until they sign out, so they can open an order. */
+/** The seller's choices among a product's buyers. The tab keeps them until the seller signs out. */
 import { onSignOut, persistedSignal } from '../../shared/storage.ts'
 import { isRefundUnderway } from '../orders/order-status.ts'
 import { getOwedAmount, selectAllItems } from '../orders/refund-plan.ts'
 import type { ProductGroup } from '../products/store-order.ts'
 import { toggleInSet } from '../ui/selection.ts'
-import { hasBegunRefund } from './begun-refunds.ts'
 import { listVariants, type Variant } from './guests.ts'
 import type { ProductOrder } from './product-orders.ts'
-import { mayBeDueForOtherItems } from './product-refund-plan.ts'
+import { isDueOnlyForOtherItems } from './product-refund-plan.ts'
 
 interface StoredChoices {
   readonly skippedSkus: readonly string[]
@@ -93,8 +92,8 @@ function mergeChoices(choices: readonly StoredChoices[]): StoredChoices {
  * An interrupted run also leaves orders without the items, but those still have a refund or a cancellation ahead.
  */
 function startsChecked({ order, plan }: ProductOrder, skus: readonly string[]): boolean {
-  if (mayBeDueForOtherItems(order, skus) && !hasBegunRefund(order, skus)) return false
   if (plan.status !== 'review') return plan.status !== 'done'
+  if (isDueOnlyForOtherItems(order, skus)) return false
 
   const keptItems = selectAllItems(order)
   return skus.some(sku => keptItems.has(sku)) || getOwedAmount(order) > 0 || isRefundUnderway(order)

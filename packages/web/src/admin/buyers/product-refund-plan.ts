@@ -100,10 +100,14 @@ export const needsCancellation = (order: OrderDetails): boolean =>
   order.state === 'placed' && order.packed !== true && selectAllItems(order).size === 0
 
 /**
- * Whether these SKUs were returned, and what is due may be for other items alone. An order doesn't record which return
- * a refund was for, so this is also true if the amount fits both.
+ * Whether these SKUs were returned and dealt with, and the money that is still due is for other items. An order doesn't
+ * record which return a refund was for, so the amounts decide. For example, a $30 ticket and a $20 CD were returned,
+ * and $20 is due: that's for the CD. If both cost $30, it may be for either, as after an interrupted run, and this is
+ * false.
  */
-export function mayBeDueForOtherItems(order: OrderDetails, skus: readonly string[]): boolean {
+export function isDueOnlyForOtherItems(order: OrderDetails, skus: readonly string[]): boolean {
+  if (findPaymentProblem(order) !== null) return false
+
   const countTakenBack = ({ quantity, returned }: OrderLine) => (order.state === 'cancelled' ? quantity : returned)
   const chosen = order.lines.filter(({ name }) => skus.includes(name))
   const others = order.lines.filter(line => !skus.includes(line.name) && countTakenBack(line) > 0)
@@ -116,7 +120,7 @@ export function mayBeDueForOtherItems(order: OrderDetails, skus: readonly string
   if (settled < sumAmounts(chosen.map(line => getUnitsValue(order, line, line.quantity)))) return false
 
   const otherValues = listUnrefundedValues(order, others, countTakenBack)
-  return !isProductValue(order, skus, due) || includesAmount(order, otherValues, due)
+  return !isProductValue(order, skus, due) && includesAmount(order, otherValues, due)
 }
 
 /** With one of these, it's uncertain whether the customer has their money, whatever the totals say. */

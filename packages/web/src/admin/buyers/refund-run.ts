@@ -7,7 +7,6 @@ import { isRefundUnderway } from '../orders/order-status.ts'
 import { refundOrder, sendOrderUpdate, syncWithStripe } from '../orders/order-updates.ts'
 import { createReturnChange } from '../orders/refund-plan.ts'
 import { BulkRun } from '../state/bulk-run.ts'
-import { forgetBegunRefund, rememberBegunRefund } from './begun-refunds.ts'
 import { hasLeftShop, type ProductOrder, sumPlannedRefunds } from './product-orders.ts'
 import { needsCancellation, type PlannedRefund, planProductRefund } from './product-refund-plan.ts'
 
@@ -94,10 +93,7 @@ async function refundAsPreviewed(
   if (plan === null) return 'changed'
 
   const change = createReturnChange(order, plan.quantities, false)
-  if (change !== null) {
-    rememberBegunRefund(order, [...plan.quantities.keys()])
-    order = await sendOrderUpdate(order, change)
-  }
+  if (change !== null) order = await sendOrderUpdate(order, change)
 
   if (plan.amount > 0) {
     // A return that a colleague has just recorded succeeds whatever the version. They may have refunded it, too.
@@ -108,7 +104,6 @@ async function refundAsPreviewed(
     if (sumIssuedRefunds(order) <= earlierRefunds) return isRefundUnderway(order) ? 'unconfirmed' : 'refused'
   }
 
-  forgetBegunRefund(order)
   if (needsCancellation(order)) await cancelIfUnchanged(order)
   return 'finished'
 }
