@@ -27,6 +27,8 @@ t.test('the old primary wins if it has confirmed something that the promoted sta
   t.equal(pick({ index: 12, confirmedIndex: 11 }), 'old', 'an entry')
   t.equal(pick({ index: 11, confirmedIndex: 10, heartbeatCount: 52 }), 'old', 'a heartbeat')
   t.equal(pick({ term: 4, index: 11, confirmedIndex: 10, claimedTerm: 4, heartbeatCount: 0 }), 'old', 'a claim')
+  t.equal(pick({ index: 11, confirmedIndex: 10, claimedTerm: 4, heartbeatCount: 57 }), 'old', 'before a stuck claim')
+  t.equal(pick({ isWaitingForStandby: false, heartbeatCount: 57 }), 'old', 'in a quiet shop, with equal logs')
 })
 
 t.test('without a stalled primary, the later term wins, and then the longer log', async t => {

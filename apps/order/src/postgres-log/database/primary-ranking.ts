@@ -5,7 +5,8 @@
  * - Another standby was promoted by mistake. It lacks confirmed orders, so the shop must stay on the real primary.
  *
  * The number of missing writes tells them apart. The leader sends a write only after its previous one was confirmed, so
- * the synchronous standby lacks at most one. A server that lacks more can't have been the synchronous standby.
+ * the synchronous standby lacks at most one. A server that lacks more can't have been the synchronous standby. One
+ * that lacks only the last write can't be told from it, so that write may be lost.
  */
 
 /** What a server that accepts writes has stored. */
@@ -21,7 +22,7 @@ export interface PrimaryState {
    * one was confirmed, so the entries up to this index were certainly confirmed.
    */
   readonly confirmedIndex: number
-  /** The last term that a leader has claimed, and how many heartbeats it has written since. */
+  /** The last term that a leader has claimed, and how many heartbeats the leaders have written. */
   readonly claimedTerm: number
   readonly heartbeatCount: number
 }
@@ -38,7 +39,12 @@ export function rankPrimaries<Primary extends PrimaryState>(primaries: readonly 
 
   return primaries.toSorted(
     (a, b) =>
-      Number(isReplaced(a)) - Number(isReplaced(b)) || b.term - a.term || b.index - a.index || b.timeline - a.timeline,
+      Number(isReplaced(a)) - Number(isReplaced(b)) ||
+      b.term - a.term ||
+      b.index - a.index ||
+      // In a quiet shop, both logs are equal, and only the heartbeats show which server the leader is writing to.
+      Number(hasConfirmedMore(b, a)) - Number(hasConfirmedMore(a, b)) ||
+      b.timeline - a.timeline,
   )
 }
 
@@ -50,5 +56,5 @@ export function hasConfirmedMore(primary: PrimaryState, other: PrimaryState): bo
   // entry from a later term than `other` knows of proves that `other` lacks a confirmed claim.
   if (primary.term > other.claimedTerm) return true
 
-  return primary.claimedTerm === other.claimedTerm && primary.heartbeatCount > other.heartbeatCount + 1
+  return primary.claimedTerm >= other.claimedTerm && primary.heartbeatCount > other.heartbeatCount + 1
 }

@@ -271,9 +271,10 @@ WHERE usename = current_user AND locktype = 'advisory' AND granted AND mode = 'E
 
   /**
    * Makes replica `$3` with host ID `$4` the leader of term `$2`. Does nothing if `$1` is no longer the current term.
+   * The heartbeats count on across terms, because `rankPrimaries` compares them to see how far a standby is behind.
    */
   claimLeadership: {
     name: 'take',
-    text: 'UPDATE bazaar_leader SET term = $2, name = $3, place = $4, beat = 0 WHERE id = 1 AND term = $1',
+    text: 'UPDATE bazaar_leader SET term = $2, name = $3, place = $4 WHERE id = 1 AND term = $1',
   },
 } as const

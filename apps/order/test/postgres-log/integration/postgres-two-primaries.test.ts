@@ -89,6 +89,15 @@ t.test('with two primaries', { skip: postgresSkipReason }, async t => {
   })
 
   const readHeartbeats = server => Number(server.sql('SELECT beat FROM bazaar_leader'))
+  await t.test('a new leader counts on from the heartbeats of the last, which prove what was confirmed', async t => {
+    const shop = await Shop.start(t)
+    await shop.member.crash()
+    shop.primary.sql('UPDATE bazaar_leader SET beat = 1000000')
+    await shop.restartReplica()
+    await shop.propose('in the next term')
+    t.ok(readHeartbeats(shop.primary) >= 1_000_000)
+  })
+
   const confirmedWrites = {
     'a new term': shop => shop.restartReplica(),
     'two entries': shop => shop.propose('also only on the primary'),
