@@ -57,13 +57,13 @@ t.test('a certificate that stays untrusted ends the call early, with its reason'
   let attempts = 0
   const failing = async () => {
     if (++attempts > 5) return Response.json(soldOut.toBody(), { status: soldOut.code })
-    throw new TypeError('fetch failed', { cause: createFailure('CERT_HAS_EXPIRED') })
+    throw new TypeError('fetch failed', { cause: createFailure(attempts === 1 ? 'ECONNREFUSED' : 'CERT_HAS_EXPIRED') })
   }
   const shop = new BazaarClient('https://127.0.0.1', { fetch: failing, timeoutMs: 60_000 })
   t.teardown(() => shop.close())
 
   const error = await shop.placeOrder(order).catch(error => error)
-  t.strictSame([attempts, error.isOutcomeUnknown], [3, false])
+  t.strictSame([attempts, error.isOutcomeUnknown], [4, false], 'the refused attempt is not one of the three')
   t.match(error.message, 'CERT_HAS_EXPIRED')
 })
 
