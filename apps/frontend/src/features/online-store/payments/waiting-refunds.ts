@@ -109,12 +109,12 @@ export class WaitingRefunds {
 
   /**
    * Whether Stripe is still holding the order's refund. This goes by the order, and asks Stripe only if the API key has
-   * changed since the refund was last seen.
+   * changed since the refund was last seen. In test mode it always asks, because the seller can delete the test data.
    */
   async #isStillHeld({ order, keyId }: WaitingOrder, stripe: StripeGateway): Promise<boolean> {
     const payment = (await this.#deps.orders.findWithPayment(order))?.payment
     if (!payment?.pendingRefunds || payment.isVoid || payment.isTest !== stripe.isTest) return false
-    if (keyId === stripe.keyId) return true
+    if (keyId === stripe.keyId && !stripe.isTest) return true
 
     // The new API key may belong to another Stripe account. The shop would then never see the refund finish, and the
     // alert would stay forever, so this checks that the key can find the refund.

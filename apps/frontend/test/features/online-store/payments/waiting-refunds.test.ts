@@ -131,3 +131,14 @@ t.test("the alert ends once a new API key can't find the payments, and each key 
   await checkWithKey('foreign', () => null)
   t.strictSame(server.alerts, [])
 })
+
+t.test("the alert ends when Stripe's test data is deleted, although the key stays the same", async t => {
+  const { payments, account, server } = setUp()
+  account.stripe = { isTest: true, keyId: 'test', readPayment: async () => null }
+  payments.set(5, { isTest: true, pendingRefunds: 10, sessionId: 'cs_5' })
+  await server.record(5, [{ ...processing, isWaitingForFunds: true }])
+  t.strictSame(listDetails(server), ['#5'])
+
+  await server.dropFinishedIfDue()
+  t.strictSame(server.alerts, [])
+})
