@@ -100,6 +100,7 @@ t.test('an import changes only what its flags allow, and fails if a row is skipp
   const dataDirectory = createTempDirectory()
   const pages = {
     '/page/shop': { data: { currency: 'EUR' } },
+    '/cluster': { data: { replicas: [{ role: 'leader', zone: 'UTC' }] } },
     '/products?limit=1000': { data: [{ name: 'Mug', price: 5, quantity: 1 }], next: 'Mug' },
     '/products?limit=1000&after=Mug': { data: [{ name: 'Hat', price: 5, quantity: 1 }], next: null },
   }
