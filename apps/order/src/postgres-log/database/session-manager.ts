@@ -85,7 +85,10 @@ export class PostgresSessionManager {
 
     while (session.isOpen) {
       await poll(session)
-      if (this.#lastWarning !== '' && session.isOpen) this.#reportRecovery()
+      // A session can end while a poll is pausing. That poll succeeds, but the database is still unavailable.
+      if (!session.isOpen) return
+
+      if (this.#lastWarning !== '') this.#reportRecovery()
       this.#consecutiveFailures = 0
       this.#error = null
     }
