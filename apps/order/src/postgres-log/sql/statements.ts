@@ -186,11 +186,19 @@ FROM bazaar_leader WHERE id = 1 AND ${hasLineEnding('$2')}`,
    * Reads the newest log format that all connected replicas support (0 if none is connected), and how many are
    * connected. A replica that announces no format counts as format 2. The pattern starts with `%` because a connection
    * pooler may have added a prefix to the session name of an older release.
+   *
+   * Several shops can share a database. A session is left out only if its server lock (see `joinServerList`) is for
+   * another shop's log. One without that lock may be this shop's: it may have just connected, or run an older release.
    */
   selectSupportedFormat: {
     name: 'formats',
     text: `SELECT coalesce(min(coalesce(substring(application_name FROM '${formatMarker}([0-9]+)$')::int, 2)), 0), count(*)::int
-FROM pg_stat_activity WHERE datname = current_database() AND application_name LIKE '%${replicaNamePrefix}%'`,
+FROM pg_stat_activity WHERE datname = current_database() AND application_name LIKE '%${replicaNamePrefix}%'
+AND NOT EXISTS (
+  SELECT FROM pg_locks JOIN pg_class ON classid = (pg_class.oid::bigint % 2147483647)::int
+  WHERE pg_locks.pid = pg_stat_activity.pid AND locktype = 'advisory'
+    AND relname = 'bazaar_log' AND pg_class.oid <> 'bazaar_log'::regclass
+)`,
   },
 
   /**

@@ -8,6 +8,7 @@ import { waitFor } from '../../../../../test/support/wait.ts'
 import { LazySession } from '../../../src/postgres-log/database/lazy-session.ts'
 import { PostgresSession } from '../../../src/postgres-log/database/session.ts'
 import { SqlViewManager } from '../../../src/postgres-log/database/views.ts'
+import { joinServerList } from '../../../src/postgres-log/log/server-list.ts'
 import { bodyStatements, PostgresBodyStore } from '../../../src/postgres-log/postgres-body-store.ts'
 import { createSchemaSql } from '../../../src/postgres-log/sql/schema.ts'
 import { formatApplicationName } from '../../../src/postgres-log/sql/session-name.ts'
@@ -148,6 +149,23 @@ t.test("an older release with a pooler's prefix holds back a new format, and can
 
   await session.query(buildFormatGuardStatement(4))
   await t.rejects(claim(olderRelease, 1, 2), /the log has format 4/)
+})
+
+t.test("a replica holds back a new format unless it is certainly another shop's", { skip }, async t => {
+  const { session, connect, sql } = await setUp(t)
+  const read = async () => (await session.query(statements.selectSupportedFormat)).rows
+  sql(`CREATE SCHEMA merch; SET search_path = merch; ${createSchemaSql}`)
+  await joinServerList(await connect('bazaar order-1 reads format 9'), 'web-1')
+
+  const other = await connect('bazaar order-1 reads format 8')
+  await other.run('SET search_path = merch')
+  t.strictSame(await read(), [[8, 2]], 'without a server lock, it may belong to any shop')
+
+  await joinServerList(other, 'web-1')
+  t.strictSame(await read(), [[9, 1]])
+
+  sql('SET client_min_messages = warning; DROP SCHEMA merch CASCADE')
+  t.strictSame(await read(), [[8, 2]], "a lock for a dropped table may be from before this shop's restore")
 })
 
 t.test("a damaged body isn't served, and only the current leader can erase one", { skip }, async t => {
