@@ -1,4 +1,4 @@
-/** Runs `bazaar restore` in this process, on real files. Only the prompts and the recovery program are fakes. */
+/** Runs `bazaar restore` in this process, on real files. The prompts, the recovery, and the database are fakes. */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { BackupLog, BackupWriter } from '@bazaar/backup'
@@ -6,6 +6,7 @@ import { bodySaltBytes, createFormatEvent, encodeLogEvent, encodeLogLine, type L
 import { hashBody } from '@bazaar/data-directory'
 import { mockModule } from '../../../test/support/mock-module.ts'
 import { createTempDirectory } from '../../../test/support/temp-directory.ts'
+import type { RestoreTarget } from '../src/restore/restore-targets.ts'
 
 let current: TestRestore
 
@@ -13,6 +14,13 @@ await mockModule(import.meta.resolve('../../terminal/src/prompt.ts'), {
   promptUser: async () => current.answers.shift() ?? null,
 })
 await mockModule(import.meta.resolve('../src/commands/recover.ts'), { runRecovery: async () => current.recover() })
+await mockModule(import.meta.resolve('../src/restore/restore-targets.ts'), {
+  async fillDatabase(_url: string, produce: (target: RestoreTarget) => Promise<unknown>) {
+    const result = await produce({ async writeBody() {}, async writeLog() {} })
+    if (current.databaseError !== null) throw current.databaseError
+    return result
+  },
+})
 const { restoreCommand } = await import('../src/commands/restore.ts')
 const { runCommand } = await import('@bazaar/terminal')
 
@@ -31,6 +39,7 @@ export class TestRestore {
   answers: string[] = []
   trailer: object = { access: { isClosed: false } }
   output = ''
+  databaseError: Error | null = null
   recover = () => 0
 
   /** Adds a paid order for one Tux, and returns the index of its entry. */
