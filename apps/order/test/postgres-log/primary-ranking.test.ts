@@ -1,38 +1,87 @@
-import assert from 'node:assert/strict'
 import t from 'tap'
-import { rankPrimaries } from '../../src/postgres-log/database/primary-ranking.ts'
+import { choosePrimary } from '../../src/postgres-log/database/primary-ranking.ts'
+import { type History, initialState, isBatch, listHistories, observe } from '../fixtures/failover-histories.ts'
 
-const shared = { term: 3, index: 10, confirmedIndex: 9, claimedTerm: 3, heartbeatCount: 50 }
+/** Returns the chosen server's name, or `wait`. Test writes end as they would on the history's servers. */
+function choose(history: History, servers = observe(history)): string {
+  const choice = choosePrimary(servers)
+  if (choice.kind === 'undecided') return 'wait'
+  if (choice.kind === 'use') return choice.primary.name
 
-/** Returns the winner between a primary that waits for a standby, and a standby that was promoted. */
-function pick(old, promoted = {}) {
-  const servers = [
-    { name: 'old', ...shared, timeline: 1, isWaitingForStandby: true, ...old },
-    { name: 'promoted', ...shared, timeline: 2, isWaitingForStandby: false, ...promoted },
-  ]
-  const [winner] = rankPrimaries(servers)
-  assert.equal(rankPrimaries(servers.toReversed())[0], winner, "the order of the URL's hosts doesn't matter")
-  return winner.name
+  choice.primary.commits = choice.primary.name === 'old' && history.isStalled ? 'stalled' : 'working'
+  return choose(history, servers)
 }
 
-t.test('a promoted standby wins if it lacks only the last write', async t => {
-  t.equal(pick({ index: 14, confirmedIndex: 10 }), 'promoted', 'a batch of entries')
-  t.equal(pick({ index: 11, confirmedIndex: 10, heartbeatCount: 51 }), 'promoted')
+const hasNewTerm = ({ laterWrites }: History) => laterWrites.some(isBatch)
+const listMissing = ({ writes, received }: History) => writes.slice(received)
 
-  const claim = { claimedTerm: 4, heartbeatCount: 0 }
-  t.equal(pick({ ...claim, term: 4, index: 11, confirmedIndex: 10 }, claim), 'promoted', "a term's first entry")
+/** Each rule returns whether the outcome is allowed for the history. */
+const rules: Record<string, (history: History, outcome: string) => boolean> = {
+  "the order of the URL's hosts doesn't matter": (history, outcome) =>
+    outcome === choose(history, observe(history).toReversed()),
+
+  'a server is used if the other is down or read-only': history =>
+    observe(history).every(server => choose(history, [server]) === server.name),
+
+  'a promoted synchronous standby is used': (history, outcome) => !history.isSynchronous || outcome === 'promoted',
+
+  "the shop doesn't wait once a term has begun on the new primary": (history, outcome) =>
+    !hasNewTerm(history) || outcome !== 'wait',
+
+  'the shop waits if both servers work and have the same log': (history, outcome) =>
+    history.isStalled || history.laterWrites.length > 0 || listMissing(history).some(isBatch) || outcome === 'wait',
+
+  'the shop waits only if both servers have every confirmed entry': ({ writes, received, confirmed }, outcome) =>
+    outcome !== 'wait' || !writes.slice(received, confirmed).some(isBatch),
+
+  'heartbeats and claims alone never send the shop back to the old primary': (history, outcome) =>
+    outcome !== 'old' || listMissing(history).some(isBatch),
+
+  "the old primary's confirmed entries are kept, except for a stalled one's last write": (history, outcome) => {
+    const { writes, received, confirmed, isStalled } = history
+    if (outcome !== 'promoted' || hasNewTerm(history) || !writes.slice(received, confirmed).some(isBatch)) return true
+
+    return isStalled && listMissing(history).filter(write => write !== 'claim').length === 1
+  },
+
+  'a term that has begun on the new primary wins over all earlier terms': (history, outcome) =>
+    outcome === 'promoted' || !hasNewTerm(history) || listMissing(history).includes('claim'),
+}
+
+t.test('every history of up to five writes and a promotion', async t => {
+  const counterexamples = new Map()
+  let count = 0
+  for (const history of listHistories(5)) {
+    count++
+    const outcome = choose(history)
+    for (const [name, allows] of Object.entries(rules)) {
+      if (!counterexamples.has(name) && !allows(history, outcome)) counterexamples.set(name, { ...history, outcome })
+    }
+  }
+
+  t.equal(count, 335_700)
+  for (const name of Object.keys(rules)) t.equal(JSON.stringify(counterexamples.get(name)), undefined, name)
 })
 
-t.test('the old primary wins if it has confirmed something that the promoted standby lacks', async t => {
-  t.equal(pick({ index: 12, confirmedIndex: 11 }), 'old', 'an entry')
-  t.equal(pick({ index: 11, confirmedIndex: 10, heartbeatCount: 52 }), 'old', 'a heartbeat')
-  t.equal(pick({ term: 4, index: 11, confirmedIndex: 10, claimedTerm: 4, heartbeatCount: 0 }), 'old', 'a claim')
-  t.equal(pick({ index: 11, confirmedIndex: 10, claimedTerm: 4, heartbeatCount: 57 }), 'old', 'before a stuck claim')
-  t.equal(pick({ isWaitingForStandby: false, heartbeatCount: 57 }), 'old', 'in a quiet shop, with equal logs')
+const ahead = { ...initialState, index: 12, indexBeforeLastBatch: 11, lastBatchId: 3 }
+
+t.test('the real primary is remembered as later than a standby that was promoted by mistake', async t => {
+  t.strictSame(choosePrimary([ahead, { ...initialState, timeline: 2 }]), { kind: 'use', primary: ahead, timeline: 3 })
 })
 
-t.test('without a stalled primary, the later term wins, and then the longer log', async t => {
-  const healthy = { isWaitingForStandby: false, index: 11, confirmedIndex: 10 }
-  t.equal(pick(healthy), 'old')
-  t.equal(pick({ ...healthy, index: 20, confirmedIndex: 19 }, { term: 4, index: 11, claimedTerm: 4 }), 'promoted')
+t.test('of two promoted standbys, the one with the longer log replaces a stalled primary', async t => {
+  const synchronous = { ...ahead, timeline: 2 }
+  const { primary } = choosePrimary([{ ...ahead, commits: 'stalled' }, { ...initialState, timeline: 3 }, synchronous])
+  t.equal(primary, synchronous)
+})
+
+t.test("two hosts that lead to the same server don't make the shop wait", async t => {
+  const readLater = { ...initialState, heartbeatCount: 55 }
+  t.equal(choosePrimary([initialState, readLater]).primary, readLater)
+})
+
+t.test('a new shop starts on the later timeline, without a test write to its missing tables', async t => {
+  const empty = { ...initialState, term: 0, index: 0, lastBatchId: 0, indexBeforeLastBatch: 0 }
+  const promoted = { ...empty, timeline: 2 }
+  t.strictSame(choosePrimary([empty, promoted]), { kind: 'use', primary: promoted, timeline: 2 })
 })

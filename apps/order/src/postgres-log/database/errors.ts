@@ -51,6 +51,12 @@ export const standbyUnavailableError = createDatabaseError(
   'the database is waiting for a standby to confirm its writes: if this lasts, see docs/operations/postgresql.md',
 )
 
+export const twoPrimariesError = createDatabaseError(
+  'TWO_PRIMARIES',
+  'the database has two primaries with the same orders: the shop is waiting until one of them stops (see ' +
+    'docs/operations/postgresql.md)',
+)
+
 export const outdatedPrimaryError = createDatabaseError(
   'OUTDATED_PRIMARY',
   'the database is an outdated primary that lacks recent entries: the shop is waiting for the newer one; if that is ' +
@@ -139,6 +145,7 @@ export function describeDatabaseError(error: unknown): string {
   if (code === readOnlyDatabaseError.code) return readOnlyDatabaseError.message
   if (code === standbyUnavailableError.code) return standbyUnavailableError.message
   if (code === outdatedPrimaryError.code) return outdatedPrimaryError.message
+  if (code === twoPrimariesError.code) return twoPrimariesError.message
   if (code === sqlState.tooManyConnections) return 'the database has no free connections'
   return 'the database is unreachable or not responding'
 }

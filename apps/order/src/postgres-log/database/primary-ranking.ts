@@ -1,60 +1,82 @@
 /**
- * Chooses among several database servers that all accept writes. That happens in two situations, which look alike:
- * - In a failover, the synchronous standby was promoted while the old primary still runs. The old primary may have one
- *   more write, which no standby confirmed. The shop must move to the promoted standby.
- * - Another standby was promoted by mistake. It lacks confirmed orders, so the shop must stay on the real primary.
+ * Chooses among several database servers that all accept writes. That happens when a standby is promoted while the old
+ * primary still runs:
+ * - If it was the synchronous standby, the old primary can't confirm writes anymore. The shop moves to the new one.
+ * - If it was another standby and lacks entries, the shop stays on the old primary.
+ * - If it was another standby and has every entry, the shop waits. Only the administrator knows whether this is a
+ *   switchover or a mistake, and orders would be lost on the server that they then stop.
  *
- * The number of missing writes tells them apart. The leader sends a write only after its previous one was confirmed, so
- * the synchronous standby lacks at most one. A server that lacks more can't have been the synchronous standby. One
- * that lacks only the last write can't be told from it, so that write may be lost.
+ * A standby that lacks only a stalled primary's last write can't be told from the synchronous one, so that write may be
+ * lost.
  */
 
 /** What a server that accepts writes has stored. */
 export interface PrimaryState {
   /** PostgreSQL's timeline. Promoting a standby gives it a later one. */
   readonly timeline: number
-  readonly isWaitingForStandby: boolean
+  /** `stalled` if a write is waiting for a standby, and `working` once a test write has been confirmed. */
+  commits: 'stalled' | 'working' | 'untested'
   /** The term and index of the last log entry. */
   readonly term: number
   readonly index: number
-  /**
-   * The index of the last entry before the log's latest transaction. The leader starts a write only after the previous
-   * one was confirmed, so the entries up to this index were certainly confirmed.
-   */
-  readonly confirmedIndex: number
+  /** The ID of the transaction that stored the last batch of entries, and the index of the entry before that batch. */
+  readonly lastBatchId: number
+  readonly indexBeforeLastBatch: number
   /** The last term that a leader has claimed, and how many heartbeats the leaders have written. */
   readonly claimedTerm: number
   readonly heartbeatCount: number
+  /** Whether a write of the leader is waiting for a standby. Such a write isn't visible in the members above yet. */
+  readonly hasPendingWrite: boolean
+}
+
+export type PrimaryChoice<Primary> =
+  /** Use this server, and remember it under this timeline. */
+  | { readonly kind: 'use'; readonly primary: Primary; readonly timeline: number }
+  /** Wait for a test write on this server, and choose again. */
+  | { readonly kind: 'test'; readonly primary: Primary }
+  /** Wait until the administrator has stopped a server. */
+  | { readonly kind: 'undecided' }
+
+/** Returns the server to use, or what to wait for. `primaries` must not be empty. */
+export function choosePrimary<Primary extends PrimaryState>(primaries: readonly Primary[]): PrimaryChoice<Primary> {
+  const mayBeReplaced = (primary: Primary): boolean => primaries.some(other => mayBeSynchronousStandby(other, primary))
+  const candidates = primaries.filter(primary => !(primary.commits === 'stalled' && mayBeReplaced(primary)))
+  const [newest, ...others] = candidates.toSorted(compareNewestFirst) as [Primary, ...Primary[]]
+  if (newest.index === 0) return { kind: 'use', primary: newest, timeline: newest.timeline }
+
+  // An old primary shows that it's stalled only once something is written to it.
+  const tied = others.filter(other => isUnusedCopy(newest, other))
+  const untested = [newest, ...tied].find(primary => primary.commits === 'untested' && mayBeReplaced(primary))
+  if (untested !== undefined) return { kind: 'test', primary: untested }
+  if (tied.length > 0) return { kind: 'undecided' }
+
+  // A standby that was promoted by mistake has a later timeline than the real primary. A replica rejects a server that
+  // lacks entries only if its timeline is earlier than one that the replica remembers. So the chosen server is
+  // remembered as the latest, and that standby is rejected even while the real primary is down.
+  const timeline = Math.max(newest.timeline, ...others.map(other => other.timeline + 1))
+  return { kind: 'use', primary: newest, timeline }
+}
+
+function compareNewestFirst(a: PrimaryState, b: PrimaryState): number {
+  return b.term - a.term || b.index - a.index || b.timeline - a.timeline || b.heartbeatCount - a.heartbeatCount
 }
 
 /**
- * Sorts the servers so that the one with the newest log comes first. A primary that has been replaced comes last,
- * however long its log is. A primary counts as replaced if it's waiting for a standby, and a server on a later timeline
- * has every write that this primary is known to have confirmed.
+ * Whether `promoted` can have been the synchronous standby of `old`. The leader sends a write only after its previous
+ * one was confirmed, so that standby lacks at most one of the leader's writes.
  */
-export function rankPrimaries<Primary extends PrimaryState>(primaries: readonly Primary[]): Primary[] {
-  const isReplaced = (primary: Primary): boolean =>
-    primary.isWaitingForStandby &&
-    primaries.some(other => other.timeline > primary.timeline && !hasConfirmedMore(primary, other))
+function mayBeSynchronousStandby(promoted: PrimaryState, old: PrimaryState): boolean {
+  if (promoted.timeline <= old.timeline) return false
 
-  return primaries.toSorted(
-    (a, b) =>
-      Number(isReplaced(a)) - Number(isReplaced(b)) ||
-      b.term - a.term ||
-      b.index - a.index ||
-      // In a quiet shop, both logs are equal, and only the heartbeats show which server the leader is writing to.
-      Number(hasConfirmedMore(b, a)) - Number(hasConfirmedMore(a, b)) ||
-      b.timeline - a.timeline,
-  )
+  // Replicas keep claiming terms on a stalled primary, so a missing claim counts only if an entry has followed it.
+  const claims = Number(old.term > promoted.claimedTerm)
+  const batches = Number(old.index > promoted.index) + Number(old.indexBeforeLastBatch > promoted.index)
+  const heartbeats = Math.max(0, old.heartbeatCount - promoted.heartbeatCount)
+  return claims + batches + heartbeats + Number(old.hasPendingWrite) <= 1
 }
 
-/** Whether `primary` has certainly confirmed a write that `other` lacks: an entry, a leader's claim, or a heartbeat. */
-export function hasConfirmedMore(primary: PrimaryState, other: PrimaryState): boolean {
-  if (primary.confirmedIndex > other.index) return true
-
-  // A leader first claims its term in `bazaar_leader`, and appends entries only after that write is confirmed. So an
-  // entry from a later term than `other` knows of proves that `other` lacks a confirmed claim.
-  if (primary.term > other.claimedTerm) return true
-
-  return primary.claimedTerm >= other.claimedTerm && primary.heartbeatCount > other.heartbeatCount + 1
+/** Whether `promoted` has the same log as `old`, and no replica has claimed a term on it since its promotion. */
+function isUnusedCopy(promoted: PrimaryState, old: PrimaryState): boolean {
+  const hasSameLog = promoted.index === old.index && promoted.lastBatchId === old.lastBatchId
+  return hasSameLog && promoted.timeline > old.timeline && promoted.claimedTerm <= old.claimedTerm
 }

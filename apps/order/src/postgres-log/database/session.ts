@@ -8,15 +8,15 @@ import {
   getConnectionErrorCode,
   readOnlyDatabaseError,
   standbyServerError,
-  standbyUnavailableError,
+  twoPrimariesError,
 } from './errors.ts'
-import { hasConfirmedMore, type PrimaryState, rankPrimaries } from './primary-ranking.ts'
+import { choosePrimary, type PrimaryState } from './primary-ranking.ts'
 
 /** The default timeout for a query. */
 const defaultQueryTimeoutMs = 10_000
 
 /**
- * When several servers accept writes, the chosen one may have to pass a test write, to prove that its standby still
+ * When several servers accept writes, the old primary may have to pass a test write, to prove that its standby still
  * confirms writes. This is that write's timeout. `isWaitingForStandby` reports a write only after it has waited for a
  * second. The timeout is longer, so that the next attempt to connect sees a test write that got stuck.
  */
@@ -79,7 +79,7 @@ export class PostgresSession {
   readonly #client: pg.Client
   /**
    * The server's PostgreSQL timeline, which goes up with each failover to a standby. If this server was picked among
-   * several primaries, `pickNewestSession` may have raised the number above those of the others.
+   * several primaries, `choosePrimary` may have raised the number above those of the others.
    */
   timeline: number
   /** The reject functions of all queued and running queries. */
@@ -107,8 +107,8 @@ export class PostgresSession {
 
   /**
    * Connects to the primary among the servers in `url`. If several servers accept writes, as when an old primary comes
-   * back after a failover, picks the server with the newest log.
-   * @throws Error that lists why each server is unusable
+   * back after a failover, `choosePrimary` decides.
+   * @throws Error that lists why each server is unusable, or says why none was chosen
    */
   static async open(url: string, applicationName: string): Promise<PostgresSession> {
     const servers = splitPostgresUrl(url)
@@ -128,7 +128,7 @@ export class PostgresSession {
 
     const sessions = results.filter(result => result.status === 'fulfilled').map(result => result.value)
     if (sessions.length === 1) return sessions[0] as PostgresSession
-    if (sessions.length > 1) return pickNewestSession(sessions)
+    if (sessions.length > 1) return pickSession(sessions)
 
     const errors = results.filter(result => result.status === 'rejected').map(result => result.reason as DatabaseError)
     throw combineConnectionErrors(servers, errors)
@@ -283,27 +283,22 @@ interface Primary extends PrimaryState {
   readonly session: PostgresSession
 }
 
-/**
- * Given one session per database server, picks the session whose server has the newest log, and closes the others.
- * @throws DatabaseError if that server may have been replaced, and can't confirm a write
- */
-async function pickNewestSession(sessions: readonly PostgresSession[]): Promise<PostgresSession> {
+/** Given one session per database server, returns the one to use, and closes the others. */
+async function pickSession(sessions: readonly PostgresSession[]): Promise<PostgresSession> {
   let picked: PostgresSession | undefined
   try {
     const primaries = await Promise.all(sessions.map(inspectPrimary))
-    const [newest, ...others] = rankPrimaries(primaries) as [Primary, ...Primary[]]
-    const rivals = others.filter(other => other.timeline >= newest.timeline)
-
-    // A standby that was promoted by mistake has a later timeline than the real primary. A replica rejects a server
-    // that lacks entries only if that server's timeline is earlier than one that it has seen. So the real primary's
-    // session gets an even later timeline, and that standby is rejected even while the real primary is down.
-    if (rivals.length > 0 && newest.index > 0) {
-      const isProven = rivals.every(rival => hasConfirmedMore(newest, rival))
-      if (!isProven) await confirmWrite(newest)
-      newest.session.timeline = Math.max(...rivals.map(rival => rival.timeline)) + 1
+    let choice = choosePrimary(primaries)
+    while (choice.kind === 'test') {
+      // If this write gets stuck, it throws, and the next attempt to connect finds the server stalled.
+      await choice.primary.session.query(statements.confirmLastIndex, [], confirmationTimeoutMs)
+      choice.primary.commits = 'working'
+      choice = choosePrimary(primaries)
     }
+    if (choice.kind === 'undecided') throw twoPrimariesError
 
-    picked = newest.session
+    picked = choice.primary.session
+    picked.timeline = choice.timeline
     return picked
   } finally {
     for (const session of sessions) {
@@ -312,25 +307,26 @@ async function pickNewestSession(sessions: readonly PostgresSession[]): Promise<
   }
 }
 
-/**
- * Checks that the server can still commit a write. Throws if it's an old primary whose synchronous standby was
- * promoted, because that standby no longer confirms its writes.
- */
-async function confirmWrite({ session, isWaitingForStandby }: Primary): Promise<void> {
-  if (isWaitingForStandby) throw standbyUnavailableError
-  await session.query(statements.confirmLastIndex, [], confirmationTimeoutMs)
-}
-
 async function inspectPrimary(session: PostgresSession): Promise<Primary> {
-  const isWaitingForStandby = (await session.queryValue(statements.isWaitingForStandby)) === true
+  const isStalled = (await session.queryValue(statements.isWaitingForStandby)) === true
   const { term, index } = await readLastEntryId(session)
 
   // A database without entries may have no tables yet.
-  const { rows } = index === 0 ? { rows: [] } : await session.query(statements.selectConfirmedWrites)
-  const [confirmedIndex = 0, claimedTerm = 0, heartbeatCount = 0] = (rows[0] ?? []).map(Number)
+  const { rows } = index === 0 ? { rows: [] } : await session.query(statements.selectLatestWrites, [index])
+  const [lastBatchId, indexBeforeLastBatch, claimedTerm, heartbeatCount, hasPendingWrite] = rows[0] ?? []
 
-  const { timeline } = session
-  return { session, timeline, isWaitingForStandby, term, index, confirmedIndex, claimedTerm, heartbeatCount }
+  return {
+    session,
+    timeline: session.timeline,
+    commits: isStalled ? 'stalled' : 'untested',
+    term,
+    index,
+    lastBatchId: Number(lastBatchId ?? 0),
+    indexBeforeLastBatch: Number(indexBeforeLastBatch ?? 0),
+    claimedTerm: Number(claimedTerm ?? 0),
+    heartbeatCount: Number(heartbeatCount ?? 0),
+    hasPendingWrite: hasPendingWrite === true,
+  }
 }
 
 export async function readLastEntryId(session: PostgresSession): Promise<{ term: number; index: number }> {

@@ -11,6 +11,11 @@ export const lockClass = `('bazaar_leader'::regclass::oid::bigint % 2147483647):
 /** SQL for the two keys of the advisory lock that the leader holds: one for the shop, and one for the term. */
 const leaderLockKeys = (term: string): string => `${lockClass}, (${term} % 2147483647)::int`
 
+/** SQL that follows `FROM`, and finds the session that holds the leader's lock for `term`. It ends in a condition. */
+const leaderSession = (term: string): string => `pg_locks JOIN pg_stat_activity USING (pid)
+WHERE datname = current_database() AND locktype = 'advisory' AND granted AND mode = 'ExclusiveLock'
+  AND (classid, objid) = (${leaderLockKeys(term)})`
+
 /** SQL that is true unless another session holds the lock for `term`. */
 const isLockFree = (term: string): string => `pg_try_advisory_xact_lock_shared(${leaderLockKeys(term)})`
 
@@ -242,15 +247,16 @@ WHERE relation = to_regclass($1::text) AND granted AND pid <> pg_backend_pid()`,
   },
 
   /**
-   * Reads the index of the last entry before the log's latest transaction, and the leader's term and heartbeat count.
-   * `PrimaryState` explains how they're used to choose among several primaries.
+   * Given the last log index `$1`, reads these members of `PrimaryState`: `lastBatchId`, `indexBeforeLastBatch`,
+   * `claimedTerm`, `heartbeatCount`, and `hasPendingWrite`.
    */
-  selectConfirmedWrites: {
-    name: 'confirmed',
-    text: `SELECT (
-  SELECT index FROM bazaar_log WHERE NOT xmin = (SELECT xmin FROM bazaar_log ORDER BY index DESC LIMIT 1)
-  ORDER BY index DESC LIMIT 1
-), term, beat FROM bazaar_leader WHERE id = 1`,
+  selectLatestWrites: {
+    name: 'writes',
+    text: `SELECT last.xmin::text,
+  (SELECT index FROM bazaar_log WHERE index < $1 AND NOT xmin = last.xmin ORDER BY index DESC LIMIT 1),
+  term, beat,
+  EXISTS (SELECT FROM ${leaderSession('term')} AND wait_event = 'SyncRep')
+FROM bazaar_leader, bazaar_log AS last WHERE id = 1 AND last.index = $1`,
   },
 
   /** Checks whether a replica's write has been waiting for a standby's confirmation for more than a second. */
@@ -272,14 +278,12 @@ AND application_name LIKE '${replicaNamePrefix}%' AND wait_event = 'SyncRep' AND
    */
   evictLeader: {
     name: 'evict',
-    text: `SELECT pg_terminate_backend(pid) FROM pg_locks JOIN pg_stat_activity USING (pid)
-WHERE usename = current_user AND locktype = 'advisory' AND granted AND mode = 'ExclusiveLock' AND classid = ${lockClass} AND objid = ($1::bigint % 2147483647)::int
-  AND datname = current_database()`,
+    text: `SELECT pg_terminate_backend(pid) FROM ${leaderSession('$1::bigint')} AND usename = current_user`,
   },
 
   /**
    * Makes replica `$3` with host ID `$4` the leader of term `$2`. Does nothing if `$1` is no longer the current term.
-   * The heartbeats count on across terms, because `rankPrimaries` compares them to see how far a standby is behind.
+   * The heartbeats count on across terms, because `choosePrimary` compares them to see how far a standby is behind.
    */
   claimLeadership: {
     name: 'take',

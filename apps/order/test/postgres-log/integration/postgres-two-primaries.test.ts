@@ -3,6 +3,8 @@ import t, { type Test } from 'tap'
 import { postgresSkipReason, ReplicatedPostgresServer } from '../../../../../test/support/postgres.ts'
 import { createTempDirectory } from '../../../../../test/support/temp-directory.ts'
 import { waitFor } from '../../../../../test/support/wait.ts'
+import { PostgresSession, readLastEntryId } from '../../../src/postgres-log/database/session.ts'
+import { statements } from '../../../src/postgres-log/sql/statements.ts'
 import { type DatabaseMember, startMember } from '../../fixtures/postgres-member.ts'
 
 const makePayload = (key: string): string => encodeLogEvent({ type: 'stock', name: 'Tux', quantity: 1, key })
@@ -132,6 +134,67 @@ t.test('with two primaries', { skip: postgresSkipReason }, async t => {
       t.strictSame(readKeys(standby), ['shared'])
     })
   }
+
+  for (const [stopped, kept] of [
+    ['primary', 'standby'],
+    ['standby', 'primary'],
+  ]) {
+    await t.test(`with equal logs, a new session waits until the ${stopped} has stopped`, async t => {
+      const shop = await Shop.start(t)
+      shop.setSynchronousStandbys('')
+      shop.standby.kill()
+      shop.promoteStandby()
+      await confirmedWrites['two heartbeats'](shop)
+
+      await shop.restartReplica()
+      await shop.waitForTrouble(/^the database has two primaries .* until one of them stops/)
+
+      shop[stopped].kill()
+      await shop.propose('afterward')
+      t.strictSame(readKeys(shop[kept]), ['shared', 'afterward'])
+      t.strictSame(shop.member.failures, [])
+    })
+  }
+
+  await t.test('a synchronous standby that was promoted while the shop was down wins', async t => {
+    const shop = await Shop.start(t)
+    await shop.member.crash()
+    shop.standby.kill()
+    shop.promoteStandby()
+
+    await shop.restartReplica()
+    await shop.propose('while both run')
+    t.strictSame(readKeys(shop.standby), ['shared', 'while both run'])
+  })
+
+  await t.test("the leader's stuck heartbeat proves that the entry before it was confirmed", async t => {
+    const shop = await Shop.start(t)
+    const { primary, standby } = shop
+    shop.setSynchronousStandbys('')
+    standby.kill()
+    await shop.propose('only on the primary')
+
+    await shop.member.crash()
+    shop.setSynchronousStandbys('another')
+    shop.promoteStandby()
+
+    // The standby lacks only the entry, however many heartbeats the leader has sent around it.
+    standby.sql(`UPDATE bazaar_leader SET beat = ${readHeartbeats(primary)}`)
+
+    const open = async (url: string) => {
+      const session = await PostgresSession.open(url, 'bazaar order-1')
+      t.teardown(() => session.end(new Error('done')))
+      return session
+    }
+    const leader = await open(primary.url)
+    const term = primary.sql('SELECT term FROM bazaar_leader')
+    t.equal(await leader.queryValue(statements.tryLeaderLock, [term]), true)
+    leader.query(statements.heartbeat, [term]).catch(() => {})
+    await waitFor('the heartbeat is stuck', () => primary.sql(statements.isWaitingForStandby.text) === 't')
+
+    const { index } = await readLastEntryId(await open(primary.getMultiHostUrl(standby)))
+    t.equal(index, Number(standby.sql('SELECT max(index) FROM bazaar_log')) + 1)
+  })
 
   await t.test('a standby that was promoted by mistake is rejected, even if it had the same term', async t => {
     const shop = await Shop.start(t)
