@@ -4,7 +4,10 @@ import type { BucketErrorDetails } from '@bazaar/contract'
 export interface BackupDestination {
   /** Returns the directory's path or the bucket's `s3://` URL, without credentials. */
   describe(): string
-  /** Stores all of `content` or nothing, and resolves once it's durable. An error from `content` passes unchanged. */
+  /**
+   * Durably stores all of `content`, or nothing. Read the file back before relying on it, because a bucket can't always
+   * say which happened. An error from `content` passes unchanged.
+   */
   put(name: string, content: AsyncIterable<Uint8Array>): Promise<void>
   get(name: string): AsyncIterable<Buffer>
   /** Returns every file directly in the destination, whether it's a backup or not, in no particular order. */

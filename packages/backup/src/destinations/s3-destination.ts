@@ -87,8 +87,7 @@ export class S3Destination implements BackupDestination {
         parts.push({ PartNumber, ETag })
       }
 
-      const upload = { ...object, UploadId: uploadId, MultipartUpload: { Parts: parts } }
-      await this.#run('write to', options => this.#client.send(new CompleteMultipartUploadCommand(upload), options))
+      await this.#completeUpload(object, uploadId, parts)
     } catch (error) {
       if (uploadId !== undefined) await this.#abortUpload(object, uploadId)
       throw error
@@ -157,6 +156,23 @@ export class S3Destination implements BackupDestination {
       if (UploadId === undefined) throw new Error('the response has no upload ID')
       return UploadId
     })
+  }
+
+  /**
+   * If the response is lost, the SDK retries, and MinIO answers `NoSuchUpload` although it has stored the file. An
+   * aborted upload gets the same answer, so only reading the file back tells the two apart.
+   */
+  async #completeUpload(object: ObjectAddress, uploadId: string | undefined, parts: CompletedPart[]): Promise<void> {
+    const command = new CompleteMultipartUploadCommand({
+      ...object,
+      UploadId: uploadId,
+      MultipartUpload: { Parts: parts },
+    })
+    await this.#run('write to', options =>
+      this.#client.send(command, options).catch(error => {
+        if (error.name !== 'NoSuchUpload') throw error
+      }),
+    )
   }
 
   /** Providers charge for the parts of an unfinished upload. If this fails, `discardIncomplete` tries again. */

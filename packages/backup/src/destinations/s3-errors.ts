@@ -33,8 +33,15 @@ export function explainS3Error(error: unknown, action: S3Action, config: S3Confi
 function explainErrorCode(failure: S3Failure, action: S3Action, bucket: string, server: string): Explanation | null {
   const { name, message, Region, $response } = failure
 
-  // Providers don't agree on a code for this. Backblaze B2 sends AccessDenied.
-  if (/Quota|StorageFull|InsufficientStorage/.test(name) || /cap exceeded/i.test(message)) {
+  // Backblaze B2 also caps each day's downloads and requests. Deleting backups wouldn't lift those caps.
+  const isCapped = /cap exceeded/i.test(message)
+  if (isCapped && (action === 'read from' || /download|transaction/i.test(message))) {
+    const fix = 'raise the limit at your provider, or try again tomorrow'
+    return ['other', `the bucket ${bucket} has reached its daily limit of downloads or requests; ${fix}`]
+  }
+
+  // Providers don't agree on a code for a full bucket. Backblaze B2 sends AccessDenied.
+  if (/Quota|StorageFull|InsufficientStorage/.test(name) || isCapped) {
     return ['full', `the bucket ${bucket} has reached its limit; free some space, or raise the limit at your provider`]
   }
 

@@ -180,3 +180,32 @@ t.test("a web session can't reach the private network", async t => {
   await t.rejects(destination.list(), rejection)
   t.equal(mock.connectionCount, 0)
 })
+
+t.test("a daily cap isn't mistaken for a full bucket", async t => {
+  const openCapped = async (reply: string) => {
+    const mock = await startMock(t, (_request, response) =>
+      sendError(response, 403, 'AccessDenied', `<Message>${reply}</Message>`),
+    )
+    return mock.open()
+  }
+  const capped = { problem: 'other', message: /daily limit of downloads or requests; raise the limit/ }
+
+  await t.rejects(buffer((await openCapped('Cap exceeded.')).get('file')), capped)
+  await t.rejects((await openCapped('Transaction cap exceeded.')).list(), capped)
+})
+
+t.test('if the response to completing an upload is lost, the retry may find the upload gone', async t => {
+  async function upload(retryCode: string): Promise<void> {
+    let attempts = 0
+    const mock = await startMock(t, ({ method, url = '' }, response) => {
+      if (method !== 'POST') response.end()
+      else if (!url.includes('uploadId')) response.end('<Result><UploadId>up</UploadId></Result>')
+      else if (++attempts === 1) response.destroy()
+      else sendError(response, 404, retryCode)
+    })
+    await (await mock.open()).put('file', Readable.from([Buffer.alloc(9 * 2 ** 20)]))
+  }
+
+  await t.resolves(upload('NoSuchUpload'))
+  await t.rejects(upload('NoSuchBucket'), { problem: 'missing-bucket' })
+})
