@@ -16,7 +16,8 @@ const backgroundReplyTimeoutMs = 10 * 60_000
 /** How long it has to reply while the owner is waiting for the result. */
 export const interactiveReplyTimeoutMs = 45_000
 
-const implicitTlsPort = 465
+/** On these ports, a connection starts with TLS. Amazon SES offers 2465 for hosts that block 465. */
+const implicitTlsPorts = new Set([465, 2465])
 const defaultPort = 587
 
 /** Creates an SMTP client for the owner's mail server. It requires TLS unless the server is on this machine. */
@@ -24,13 +25,20 @@ export function createSmtpTransport(
   { host, port = defaultPort, user = '', password = '', from }: MailAccount,
   replyTimeoutMs = backgroundReplyTimeoutMs,
 ): Transporter {
+  const isLocal = isLocalMachineAddress(host)
+  const hasImplicitTls = implicitTlsPorts.has(port)
+  const allowsPlainText = isLocal && !hasImplicitTls
+
   return createTransport({
     host,
     port,
     // The default greeting is this computer's name, and strict servers hang up unless that is a full domain name.
     name: domainToASCII(from.slice(from.lastIndexOf('@') + 1)),
-    secure: port === implicitTlsPort,
-    requireTLS: !isLocalMachineAddress(host),
+    secure: hasImplicitTls,
+    requireTLS: !isLocal,
+    // Debian's Postfix offers STARTTLS with a self-signed certificate. Checking it protects nothing if the same server
+    // would be accepted without any TLS.
+    ...(allowsPlainText && { tls: { rejectUnauthorized: false } }),
     ...(user !== '' && { auth: { user, pass: password } }),
     pool: true,
     maxConnections: maxSmtpConnections,
