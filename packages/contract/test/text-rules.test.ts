@@ -38,7 +38,7 @@ t.test("a country that can't be shipped to is explained", async t => {
     /use GB for United Kingdom/,
     /^Stripe doesn't accept addresses in Cuba/,
   ])
-  t.equal(findCountryProblem('NZ'), null)
+  t.strictSame(['NZ', 'SD'].map(findCountryProblem), [null, null])
 })
 
 t.test('the codes that older releases accepted become countries, each of them once', async t => {

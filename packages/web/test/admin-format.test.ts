@@ -3,6 +3,7 @@ import { euCountries } from '@bazaar/contract/api/shipping-rules'
 import t from 'tap'
 import { detectProvider } from '../src/admin/settings/backups/providers.ts'
 import { allCountries, summarizeCountries } from '../src/admin/settings/shipping/countries.ts'
+import { offeredCurrencies } from '../src/admin/settings/store/currencies.ts'
 import { clusterStatus } from '../src/admin/state/cluster-status.ts'
 import {
   formatCountdown,
@@ -150,4 +151,18 @@ t.test('today follows a change of time zone at once, unless a wrong clock has pu
   t.equal(getTodayWithChangeAt(Date.parse('2026-12-01')), '2026-12-21')
   t.equal(getTodayWithChangeAt(Date.parse('2030-01-01')), '2026-12-20')
   t.end()
+})
+
+t.test('a new shop is offered only currencies that are in use, and that the server knows', async t => {
+  const known = Intl.supportedValuesOf('currency')
+  const sample = ['ANG', 'BGN', 'DEM', 'HRK', 'HUF', 'SLE', 'SLL', 'XCG', 'XDR']
+
+  t.strictSame(
+    sample.filter(code => offeredCurrencies.includes(code)),
+    ['HUF', 'SLE', 'XCG'],
+  )
+  t.strictSame(
+    offeredCurrencies.filter(code => !known.includes(code)),
+    [],
+  )
 })

@@ -9,6 +9,7 @@ import { fieldErrors, getFormValues, setDraft } from '../form/drafts.ts'
 import { settingInfo } from '../form/form-values.ts'
 import type { SectionProps } from '../form/store-settings.ts'
 import { BrandingCard } from './branding-card.tsx'
+import { offeredCurrencies } from './currencies.ts'
 import { ShareCard } from './share-card.tsx'
 
 export function StoreSection({ store }: SectionProps) {
@@ -42,7 +43,6 @@ export function StoreSection({ store }: SectionProps) {
 }
 
 const currencyNames = new Intl.DisplayNames(language, { type: 'currency' })
-const commonCurrencies = ['EUR', 'USD', 'GBP', 'CHF', 'CAD', 'AUD']
 const describeCurrency = (code: string): string => `${code} · ${currencyNames.of(code)}`
 
 function CurrencyField({ store }: SectionProps) {
@@ -53,8 +53,7 @@ function CurrencyField({ store }: SectionProps) {
     return <TextField label={label} readOnly value={describeCurrency(store.currency)} hint={hint} error={error} />
   }
 
-  const codes = new Set([...commonCurrencies, ...Intl.supportedValuesOf('currency')])
-  const options = Array.from(codes, (code): SelectOption => [code, describeCurrency(code)])
+  const options = offeredCurrencies.map((code): SelectOption => [code, describeCurrency(code)])
 
   return (
     <SelectField
