@@ -36,7 +36,9 @@ import {
 import { canShip } from '../src/admin/shipping/ship-orders.ts'
 import { shipWithUndo } from '../src/admin/shipping/shipments.ts'
 import { readTrackingUpload } from '../src/admin/shipping/tracking-import.ts'
+import { parsePriceInput } from '../src/admin/ui/number-input.ts'
 import { currentToast, hideToast } from '../src/admin/ui/toast-state.ts'
+import { openAdmin } from './fixtures/admin.ts'
 import { createFailure, mockApi } from './fixtures/api.ts'
 
 /** Three records at 24.00 and shipping at 8.00, which came to 62.95 and 8.38 with a discount and tax. */
@@ -470,4 +472,16 @@ t.test('krónur are offered in whole units that match what is due, and add up to
   t.strictSame(getOffer(2, { refunded: 1667 }), { item: 833, due: 833, shipping: 500 })
   t.strictSame(getOffer(1, { refunded: 833 }), { item: 834, due: 834, shipping: 500 })
   t.strictSame(getOffer(1, { waived: 833.23 }), { item: 834, due: 834, shipping: 500 })
+})
+
+t.test("a refund in forints can have decimals, although a price can't", async t => {
+  openAdmin({ currency: 'HUF' })
+  const order = createOrder({ amount: 4241.5 })
+
+  t.strictSame(
+    ['4,241.50', '4,241', '4242'].map(text => parseRefundAmount(text, order)),
+    [4241.5, 4241, 'You can refund up to HUF\u00a04,241.50.'],
+  )
+  t.equal(parsePriceInput('4,241.50'), 'Prices in this shop have 0 decimal places.')
+  t.equal(parsePriceInput('x'), '“x” isn’t a valid price. Enter an amount such as 13.')
 })

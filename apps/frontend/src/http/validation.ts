@@ -1,4 +1,12 @@
-import { BazaarError, getMaxPrice, isDateOrTimestamp, member, Name, normalizeTimestamp } from '@bazaar/contract'
+import {
+  BazaarError,
+  getMaxPrice,
+  getMaxRefundDecimals,
+  isDateOrTimestamp,
+  member,
+  Name,
+  normalizeTimestamp,
+} from '@bazaar/contract'
 import Type from 'typebox'
 
 /** How much of an invalid value an error message quotes. */
@@ -29,12 +37,17 @@ export function validatePrice(price: number, decimals: number, field = 'price'):
     throw new BazaarError('INVALID', `${field} must be ${price < 0 ? -max : 0}..${max}, got ${price}`)
   }
 
-  validatePriceDecimals(price, decimals, field)
+  validateDecimals(price, decimals, field)
 }
 
-export function validatePriceDecimals(price: number, decimals: number, field: string): void {
-  if (Number(price.toFixed(decimals)) === price) return
-  throw new BazaarError('INVALID', `${field} must have at most ${decimals} decimals, got ${price}`)
+export function validateRefundAmount(amount: number, currency: string, field: string): void {
+  // Most changes to an order refund nothing, and looking up a currency is slow.
+  if (amount !== 0) validateDecimals(amount, getMaxRefundDecimals(currency), field)
+}
+
+function validateDecimals(amount: number, decimals: number, field: string): void {
+  if (Number(amount.toFixed(decimals)) === amount) return
+  throw new BazaarError('INVALID', `${field} must have at most ${decimals} decimals, got ${amount}`)
 }
 
 /** Validates `from` and `to` as dates or timestamps. A missing parameter is also missing from the result. */

@@ -107,3 +107,21 @@ t.test("the online store's amounts are snapped, and its other numbers aren't", a
   const refund = createValidator(RefundBody, 'body')({ total: sum, shipping: sum, goodwill: sum })
   t.strictSame(refund, { total: sum, shipping: 62.4, goodwill: 62.4 }, 'the total identifies a retry as it was sent')
 })
+
+t.test('a refund can have the decimals of a payment at Stripe, even if prices have none', async t => {
+  for (const [currency, refunded, tooFine, decimals] of [
+    ['HUF', 4241.5, 4241.505, 2],
+    ['IDR', 4241.55, 4241.555, 2],
+    ['JPY', 4241, 4241.5, 0],
+    ['ISK', 4241, 4241.5, 0],
+  ] as const) {
+    const send = await setUpShop(t, 4990, currency)
+    await send('POST', '/orders', kite())
+
+    t.hasStrict(await send('PATCH', '/orders/1', { refunded }), { refunded })
+    t.hasStrict(await send('PATCH', '/orders/1', { refunded: tooFine }), {
+      message: `refunded must have at most ${decimals} decimals, got ${tooFine}`,
+    })
+    t.hasStrict(await send('PUT', '/products/Kite', { price: 4241.5 }), { reason: 'INVALID' })
+  }
+})

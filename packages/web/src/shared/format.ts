@@ -1,3 +1,4 @@
+import { createMoneyFormatter } from '@bazaar/contract/api/payment-decimals'
 import { language } from './i18n.ts'
 
 /** By default, `Intl` puts a minus sign before -0, such as -3 × 0, and before anything that rounds to it. */
@@ -23,8 +24,10 @@ export function getCurrencyFormatter(
   if (cached !== undefined) return cached
 
   const twoDecimals = { minimumFractionDigits: 2, maximumFractionDigits: 2 }
-  const options = currency === '' ? twoDecimals : ({ style: 'currency', currency, currencyDisplay } as const)
-  const formatter = new Intl.NumberFormat(language, { ...options, ...unsignedZero })
+  const formatter =
+    currency === ''
+      ? new Intl.NumberFormat(language, { ...twoDecimals, ...unsignedZero })
+      : createMoneyFormatter(language, currency, { currencyDisplay, ...unsignedZero })
   currencyFormatters.set(key, formatter)
   return formatter
 }

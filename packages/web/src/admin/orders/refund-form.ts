@@ -4,7 +4,7 @@ import { ApiRequestError, catchApiError } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
 import { formatCurrency } from '../state/format.ts'
 import { getErrorMessages } from '../ui/error-messages.ts'
-import { isParseError, parsePriceInput } from '../ui/number-input.ts'
+import { isParseError, parseRefundInput } from '../ui/number-input.ts'
 import { showToast } from '../ui/toast-state.ts'
 import { cacheOrders } from './order-cache.ts'
 import { isSentByStripe } from './order-helpers.ts'
@@ -27,7 +27,7 @@ import {
 export const manualRefundHint = t('This only records the refund. Pay the customer back yourself.')
 
 export function parseRefundAmount(text: string, order: OrderDetails): number | string {
-  const amount = text.trim() === '' ? 0 : parsePriceInput(text.trim())
+  const amount = text.trim() === '' ? 0 : parseRefundInput(text.trim())
   const refundable = getRefundableAmount(order)
   if (isParseError(amount) || amount <= refundable) return amount
 

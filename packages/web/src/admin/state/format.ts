@@ -1,3 +1,4 @@
+import { getCurrencyDecimals } from '@bazaar/contract/api/money'
 import { createTimeFormatter, toLocalDate } from '@bazaar/contract/util/days'
 import { computed } from '@preact/signals'
 import { dayMs } from '../../shared/clock.ts'
@@ -54,7 +55,10 @@ export function getCurrencySymbol(): string {
   return parts.find(({ type }) => type === 'currency')?.value ?? ''
 }
 
-export const getShopDecimals = (): number => getShopCurrencyFormatter().resolvedOptions().maximumFractionDigits ?? 2
+const shopDecimals = computed(() => getCurrencyDecimals(shopInfo.value?.currency ?? '') ?? 2)
+
+/** How many decimals a price has in the shop's currency. */
+export const getShopDecimals = (): number => shopDecimals.value
 
 export const decimalSeparator = getCurrencyFormatter('').format(0.5).at(1) as '.' | ','
 

@@ -1,4 +1,5 @@
 /** Parses the prices and quantities that users type, and rejects input that could be misread. */
+import { getMaxRefundDecimals } from '@bazaar/contract/api/payment-decimals'
 import { getUsualDecimalSeparator, parseAmount } from '@bazaar/products'
 import { ApiRequestError } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
@@ -18,23 +19,32 @@ const minSkuLength = 4
 const thousandsSeparatorPattern = /[\s,.'’](?=\d{3}(\D|$))/g
 
 export function parsePriceInput(text: string): NumberOrError {
-  const decimals = getShopDecimals()
+  return parseMoneyInput(text, getShopDecimals())
+}
+
+export function parseRefundInput(text: string): NumberOrError {
+  return parseMoneyInput(text, getMaxRefundDecimals(shopInfo.value?.currency ?? ''))
+}
+
+function parseMoneyInput(text: string, decimals: number): NumberOrError {
+  const hasWholePrices = getShopDecimals() === 0
+  const round = (value: number): number => Number(value.toFixed(decimals))
 
   // `parseAmount` finds 1.234 ambiguous, since it could mean 1234. If the currency has three decimals, pass 1.2340.
   const paddedText = decimals === 3 && text.at(-4) === decimalSeparator ? `${text}0` : text
-  const separator = decimals === 0 ? decimalSeparator : getUsualDecimalSeparator(shopInfo.value?.currency ?? '')
+  const separator = hasWholePrices ? decimalSeparator : getUsualDecimalSeparator(shopInfo.value?.currency ?? '')
   const amount = parseAmount(paddedText, separator)
   if (amount === null || (amount.value ?? 0) < 0) {
     return t('“{text}” isn’t a valid price. Enter an amount such as {example}.', {
       text,
-      example: formatPlainAmount(12.5),
+      example: formatPlainAmount(round(12.5)),
     })
   }
 
   const { value, currency } = amount
   if (value === null) {
     const digits = Number(text.replaceAll(/\D/g, ''))
-    const values = { text, one: digits, other: formatPlainAmount(digits / 1000) }
+    const values = { text, one: digits, other: formatPlainAmount(round(digits / 1000)) }
     return t('“{text}” is ambiguous. Enter {one} or {other}.', values)
   }
 
@@ -42,11 +52,10 @@ export function parsePriceInput(text: string): NumberOrError {
   if (currency && shopCurrency && currency !== shopCurrency) {
     return t('This shop’s prices are in {own}, not in {currency}.', { own: shopCurrency, currency })
   }
-  if (Number(value.toFixed(decimals)) !== value)
-    return t('Prices in this shop have {decimals} decimal places.', { decimals })
+  if (round(value) !== value) return t('Prices in this shop have {decimals} decimal places.', { decimals })
 
   // The suggestion must differ from the bare digits, so it has either decimals or thousands separators.
-  const isWhole = decimals === 0
+  const isWhole = hasWholePrices && Number.isInteger(value)
   return detectAccidentalScan(text, isWhole ? formatInteger(value) : formatPlainAmount(value), isWhole) ?? value
 }
 

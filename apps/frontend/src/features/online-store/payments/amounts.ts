@@ -1,16 +1,4 @@
-import { isWholeUnitCurrency, type LoggedOrder } from '@bazaar/contract'
-
-// Stripe counts amounts with two decimals, except in the currencies below (https://docs.stripe.com/currencies).
-const zeroDecimalCurrencies = new Set('BIF CLP DJF GNF JPY KMF KRW MGA PYG RWF VND VUV XAF XOF XPF'.split(' '))
-const threeDecimalCurrencies = new Set(['BHD', 'JOD', 'KWD', 'OMR', 'TND'])
-
-/**
- * How many decimals a refund can have: 0 for yen, and 2 for dollars. It is also 2 for currencies with three decimals,
- * because Stripe can refund 1.230 dinars, but not 1.234.
- */
-export function getRefundDecimals(currency: string): number {
-  return zeroDecimalCurrencies.has(currency) || isWholeUnitCurrency(currency) ? 0 : 2
-}
+import { type LoggedOrder, threeDecimalCurrencies, zeroDecimalCurrencies } from '@bazaar/contract'
 
 /**
  * Converts an amount to the minor units that Stripe counts in, so $12.34 becomes 1234. In a currency with three

@@ -3,6 +3,7 @@ import {
   addRefundPurposes,
   BazaarError,
   calculateRefundBalance,
+  getRefundDecimals,
   type PaymentUpdate,
   type RefundParts,
   sleep,
@@ -11,7 +12,7 @@ import {
   sumIssuedRefunds,
 } from '@bazaar/contract'
 import { BackgroundTask } from '../../../tasks/background-task.ts'
-import { fromMinorUnits, getOrderAmount, getRefundDecimals, toMinorUnits } from './amounts.ts'
+import { fromMinorUnits, getOrderAmount, toMinorUnits } from './amounts.ts'
 import type { PaymentBasics } from './basics.ts'
 import { requireStripe } from './payment-account.ts'
 import { isRefundAttemptStale } from './refund-settlement.ts'

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import {
   type Extra,
+  getRefundDecimals,
   type LoggedOrder,
   maxHoldSeconds,
   type OrderPayment,
@@ -8,7 +9,7 @@ import {
   wasPaid,
 } from '@bazaar/contract'
 import type { CheckoutSession, PaymentSnapshot, SessionLine } from '../stripe/types.ts'
-import { fromMinorUnits, getOrderAmount, getRefundDecimals, toMinorUnits } from './amounts.ts'
+import { fromMinorUnits, getOrderAmount, toMinorUnits } from './amounts.ts'
 import { decideRefund, syncRefunds } from './refund-settlement.ts'
 import type { SettlementAction, SettlementContext, StoreOrder } from './settlement-types.ts'
 

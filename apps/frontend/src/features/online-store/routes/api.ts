@@ -29,7 +29,7 @@ export function registerStoreApi(app: PublicApp, core: FeatureContext, services:
     scope.register(orderEmailRoutes, { queries, emails })
     scope.register(storeEmailRoutes, { emails })
     scope.register(buyerOrderRoutes, { buyers, orderNumbers, store, payments })
-    scope.register(paymentRoutes, { getPriceDecimals, access, store, payments })
+    scope.register(paymentRoutes, { access, store, payments })
   })
 
   // Only these routes wait for a catalog.

@@ -11,12 +11,12 @@ import { IgnoredKeyHeaders, KeyHeaders, parseIdempotencyKey, withRetryKey } from
 import { allowSlowWork } from '../../../http/idle-timeout.ts'
 import type { PublicApp } from '../../../http/public-app.ts'
 import { writeErrors } from '../../../http/route-options.ts'
-import { OrderParams, validatePriceDecimals } from '../../../http/validation.ts'
+import { OrderParams, validateRefundAmount } from '../../../http/validation.ts'
 import { toOrderDetails } from '../../../orders/order-details.ts'
 import type { FeatureContext } from '../../../wiring/feature-context.ts'
 import type { StoreServices } from './deps.ts'
 
-type PaymentRouteDeps = Pick<FeatureContext, 'access' | 'getPriceDecimals'> & Pick<StoreServices, 'store' | 'payments'>
+type PaymentRouteDeps = Pick<FeatureContext, 'access'> & Pick<StoreServices, 'store' | 'payments'>
 
 /** The routes through which staff handle the online store's payments and withdrawals. */
 export async function paymentRoutes(app: PublicApp, deps: PaymentRouteDeps): Promise<void> {
@@ -26,7 +26,7 @@ export async function paymentRoutes(app: PublicApp, deps: PaymentRouteDeps): Pro
   addReconcileRoute(app, deps)
 }
 
-function addRefundRoute(app: PublicApp, { access, getPriceDecimals, store, payments }: PaymentRouteDeps): void {
+function addRefundRoute(app: PublicApp, { access, store, payments }: PaymentRouteDeps): void {
   app.post(
     '/orders/:number/refund',
     {
@@ -48,8 +48,8 @@ function addRefundRoute(app: PublicApp, { access, getPriceDecimals, store, payme
     },
     async (request, reply) => {
       const { total, shipping = 0, goodwill = 0, cancel = false, release = false } = request.body
-      validatePriceDecimals(shipping, getPriceDecimals(), 'shipping')
-      validatePriceDecimals(goodwill, getPriceDecimals(), 'goodwill')
+      validateRefundAmount(shipping, store.currency, 'shipping')
+      validateRefundAmount(goodwill, store.currency, 'goodwill')
 
       const key = parseIdempotencyKey(request.headers['idempotency-key']) ?? undefined
       const { number } = request.params

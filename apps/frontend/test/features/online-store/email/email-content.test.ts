@@ -345,3 +345,14 @@ t.test("new alerts of the same kind don't put off the reminder of a lasting one"
   t.strictSame(findDueAlerts(notices, alerts, now + 1), [])
   t.strictSame(findDueAlerts(notices, alerts, now + sixDaysMs), alerts)
 })
+
+t.test('an amount in forints shows decimals only if it has any', async t => {
+  const lines = [{ name: 'LP', quantity: 1, price: 4990, returned: 0 }]
+  const { text } = render({
+    currency: 'HUF',
+    order: { ...order, lines, extras: [{ title: 'Discount', price: -748.5 }] },
+  })
+
+  t.match(text, /HUF\s4,990$/m)
+  t.match(text, /HUF\s748\.50$/m)
+})

@@ -29,3 +29,8 @@ t.test('an email lists 50 alerts, and counts the rest', async t => {
   t.strictSame(blocks[50], { type: 'paragraph', text: 'And 1 more.' })
   t.strictSame(createEmail(50).blocks, blocks.toSpliced(50, 1))
 })
+
+t.test("an amount in forints isn't rounded", async t => {
+  const alert: Alert = { ...common, kind: 'dispute', amount: 4241.5 }
+  t.match(describeAlertToSeller(alert, { currency: 'HUF', timeZone: 'UTC' }), 'disputed HUF\u00a04,241.50 of')
+})

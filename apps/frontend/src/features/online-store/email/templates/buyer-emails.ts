@@ -1,6 +1,7 @@
 import {
   calculateOrderTotal,
   chooseLanguage,
+  createMoneyFormatter,
   type EmailKind,
   fromLoggedTracking,
   getTrackingUrl,
@@ -93,7 +94,7 @@ export function createBuyerEmail(input: BuyerEmailInput): EmailDocument {
   const language = chooseLanguage(record.language)
   const wording = wordings[language]
   const currencyDisplay = chooseCurrencyDisplay(currency, [record.buyer?.address?.country])
-  const money = new Intl.NumberFormat(language, { style: 'currency', currency, currencyDisplay })
+  const money = createMoneyFormatter(language, currency, { currencyDisplay })
   const context: Context = { ...input, settings, language, wording, formatMoney: amount => money.format(amount) }
 
   const { heading } = wording.emails[kind]

@@ -1,4 +1,4 @@
-import type { Alert } from '@bazaar/contract'
+import { type Alert, createMoneyFormatter } from '@bazaar/contract'
 
 /** How the shop writes amounts and days. */
 export interface AlertFormat {
@@ -39,7 +39,7 @@ export function describeAlertToSeller(alert: Alert, { currency, timeZone }: Aler
   }
   if (order === undefined || alert.amount === undefined) return message
 
-  const amount = new Intl.NumberFormat('en', { style: 'currency', currency }).format(alert.amount)
+  const amount = createMoneyFormatter('en', currency).format(alert.amount)
 
   if (kind === 'withdrawal') {
     const state = cause === 'shipped' ? 'which has already shipped' : 'so anything that was waiting to ship is on hold'

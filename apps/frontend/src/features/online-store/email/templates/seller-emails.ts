@@ -1,4 +1,4 @@
-import { type Alert, type AlertKind, calculateOrderTotal } from '@bazaar/contract'
+import { type Alert, type AlertKind, calculateOrderTotal, createMoneyFormatter } from '@bazaar/contract'
 import type { StoreOrder } from '../../payments/settlement-types.ts'
 import { digestIntervalMs } from '../outbox/alert-notices.ts'
 import type { Block, EmailDocument } from './layout.ts'
@@ -48,7 +48,7 @@ export function createNewOrdersEmail(
   currency: string,
   adminUrl?: string,
 ): EmailDocument {
-  const money = new Intl.NumberFormat('en', { style: 'currency', currency })
+  const money = createMoneyFormatter('en', currency)
   const items = orders.map(order => ({
     title: `#${order.number}${order.payment.isTest ? ' (test order)' : ''}`,
     detail: order.lines.map(({ name, title = name, quantity }) => `${quantity} × ${title}`).join(', '),
