@@ -383,4 +383,5 @@ t.test('recovery needs consent to lose orders, and then gives every replica the 
     t.strictSame(stateFile.state, { term, vote: null, voting: true, syncedBytes: logText.length, commitIndex: 0 })
     t.equal(readFileSync(join(dataDirectory, `order-${id}/bodies/1-1`), 'utf8'), 'image')
   }
+  t.match(recover().stdout, /^order-1: 1 order, /, "the skipped numbers don't count as orders")
 })
