@@ -234,7 +234,8 @@ t.test('a shop backs up by itself', { skip: s3SkipReason }, async t => {
     await shop.request('PUT', '/backups/destination', bucket)
     const [stored] = await waitUntilIdle()
     t.equal(stored?.lastError, null)
-    t.match(stored?.backups[0]?.name, `${before[0]?.slice(0, 'bazaar-'.length + 12)}-000006-`)
+    // The bucket has had five backups and the directory three, all numbered in one series.
+    t.match(stored?.backups[0]?.name, `${before[0]?.slice(0, 'bazaar-'.length + 12)}-000009-`)
 
     t.strictSame((await shop.request('DELETE', '/backups/destination')).data.destinations, [])
     t.equal(listBucket().length, stored?.backups.length)

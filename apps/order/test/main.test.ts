@@ -84,7 +84,13 @@ t.test("the backup worker stores a verified backup of the replica in the owner's
   })
   t.teardown(() => worker.kill('SIGKILL'))
   const madeAt = '2021-03-01T23:59:59.000Z'
-  const series = { shopId: '0123456789ab', startedAt: Date.parse(madeAt), verifiedNames: [], unverifiedTimes: [] }
+  const series = {
+    shopId: '0123456789ab',
+    startedAt: Date.parse(madeAt),
+    lastSequence: 0,
+    verifiedNames: [],
+    unverifiedTimes: [],
+  }
   worker.send({ type: 'store', shop: { dataDirectory, replicaNames: ['order-1'] }, series, target: { backupTo } })
 
   const [outcome] = await once(worker, 'message')

@@ -32,6 +32,7 @@ const existingNames = [
 const series = {
   shopId,
   startedAt: Date.parse('2021-03-01T23:59:59.900Z'),
+  lastSequence: 0,
   verifiedNames: existingNames,
   unverifiedTimes: [],
 }
@@ -60,6 +61,15 @@ t.test("a verified backup replaces the shop's expired ones and the remains of a 
   assertShape(t, names, [/-000005-20210301T235959Z/, nameBackup(4), nameBackup(3), nameBackup(1)])
   t.strictSame(list(), [...names, nameBackup(2, 'ffffffffffff'), 'notes.txt'].sort())
   t.equal(cleanupProblem, null)
+})
+
+t.test('the number follows the highest one that the shop remembers or the destination has', async t => {
+  const { destination } = setUp(t)
+  const store = async (lastSequence: number) =>
+    (await storeBackup(destination, { ...series, lastSequence }, produce)).backups[0]?.name
+
+  t.equal(await store(2), 'bazaar-0123456789ab-000005-20210301T235959Z.jsonl')
+  t.equal(await store(41), 'bazaar-0123456789ab-000042-20210301T235959Z.jsonl')
 })
 
 for (const [part, from, to] of [
@@ -176,13 +186,13 @@ t.test('a disk that fills up during a backup is noticed within 1 MiB, and takes 
   t.equal(writeCount, 3)
 })
 
-t.test('a result lists the newest 100 backups of each kind, with their times and sizes', async t => {
+t.test('a result lists the newest 700 own and 100 foreign backups, with their times and sizes', async t => {
   const { destination } = setUp(t)
-  const files = Array.from({ length: 202 }, (_, index) => ({
+  const files = Array.from({ length: 802 }, (_, index) => ({
     name: `bazaar-${shopId}-${String(index + 10).padStart(6, '0')}-20200101T230000Z.jsonl`,
     bytes: 1000 + index,
   }))
-  const [own, foreign] = [files.slice(0, 101), files.slice(101)]
+  const [own, foreign] = [files.slice(0, 701), files.slice(701)]
   destination.list = async () => files
   destination.delete = () => Promise.reject(new DestinationError('no-permission', 'no permission to delete'))
   const result = await storeBackup(destination, { ...series, verifiedNames: own.map(({ name }) => name) }, produce)

@@ -24,10 +24,18 @@ export function getBackupNamePrefix(shopId: string): string {
   return `bazaar-${shopId}-`
 }
 
-/** Names the shop's next backup. `stored` are the backups that the destination has now. */
-export function createBackupName(shopId: string, stored: readonly StoredBackup[], nowMs: number): string {
+/**
+ * Names the shop's next backup. Its number is above those in `stored`, which the destination has now, and above
+ * `lastSequence`. Backups that were moved away may come back, and must not look newer than this one then.
+ */
+export function createBackupName(
+  shopId: string,
+  stored: readonly StoredBackup[],
+  nowMs: number,
+  lastSequence = 0,
+): string {
   const ownBackups = stored.filter(backup => backup.shopId === shopId)
-  const sequence = ownBackups.reduce((highest, backup) => Math.max(highest, backup.sequence), 0) + 1
+  const sequence = ownBackups.reduce((highest, backup) => Math.max(highest, backup.sequence), lastSequence) + 1
   const time = new Date(nowMs).toISOString().replace(/[-:]|\.\d+/g, '')
 
   return `${getBackupNamePrefix(shopId)}${String(sequence).padStart(6, '0')}-${time}.jsonl`

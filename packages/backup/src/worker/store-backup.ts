@@ -16,8 +16,14 @@ import type { BackupSummary } from '../format/write-backup.ts'
 import { describeCleanupProblem } from './problems.ts'
 import type { BackupProblem, BackupSeries, StoreResult } from './tasks.ts'
 
-/** The most backups in a result. Retention keeps far fewer, unless the destination forbids deleting. */
-const maxListedBackups = 100
+/**
+ * How many of its backups at one destination the shop remembers. Older ones count as foreign, and are never deleted.
+ * Retention keeps far fewer, unless the destination forbids deleting.
+ */
+const maxRememberedBackups = 700
+
+/** The most foreign backups in a result. Only an alert uses them. */
+const maxForeignBackups = 100
 
 type BackupProducer = (output: BackupOutput) => Promise<Pick<BackupSummary, 'warnings'>>
 
@@ -27,9 +33,9 @@ export async function storeBackup(
   series: BackupSeries,
   produce: BackupProducer,
 ): Promise<StoreResult> {
-  const { shopId, startedAt } = series
+  const { shopId, startedAt, lastSequence } = series
   const earlier = await listStoredBackups(destination)
-  const name = createBackupName(shopId, earlier, startedAt)
+  const name = createBackupName(shopId, earlier, startedAt, lastSequence)
 
   // This comes first, because the leftovers may take the space that the new backup needs.
   const discardProblem = await tryCleanup(() => destination.discardIncomplete(getBackupNamePrefix(shopId)))
@@ -54,8 +60,8 @@ export async function storeBackup(
   })
 
   return {
-    backups: [...kept].slice(0, maxListedBackups).map(toListEntry),
-    foreignBackups: foreign.slice(0, maxListedBackups).map(toListEntry),
+    backups: [...kept].slice(0, maxRememberedBackups).map(toListEntry),
+    foreignBackups: foreign.slice(0, maxForeignBackups).map(toListEntry),
     unverifiedTimes: [...unreadable].map(({ madeAt }) => madeAt),
     foundTimes: earlier.filter(backup => backup.shopId === shopId).map(({ madeAt }) => madeAt),
     warnings: discardProblem === null ? warnings : [...warnings, `unfinished uploads remain: ${discardProblem.detail}`],

@@ -1,7 +1,7 @@
 /**
- * Orders a shop's nightly backups, whose numbers and dates can both mislead. The numbers start again at 1 after the
- * old backups are moved away, and the dates come from a clock that may have been wrong. A date in the future is
- * certainly wrong, so it's ignored.
+ * Orders a shop's nightly backups, whose numbers and dates can both mislead. Before version 1.8, the numbers started
+ * again at 1 after the old backups were moved away. The dates come from a clock that may have been wrong. A date in the
+ * future is certainly wrong, so it's ignored.
  *
  * Both functions expect `backups` in the order of `listStoredBackups`, with the highest number first.
  */

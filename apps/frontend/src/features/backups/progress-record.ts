@@ -1,5 +1,5 @@
 import type { BackupSeries } from '@bazaar/backup'
-import { createBackupShopId } from '@bazaar/backup/names'
+import { createBackupShopId, parseStoredBackup } from '@bazaar/backup/names'
 import { type RecordWrite, recordPaths } from '@bazaar/contract'
 import type { SharedState } from '../../records/shared-state.ts'
 import { retryOnConflict } from '../../tasks/retry-on-conflict.ts'
@@ -35,11 +35,16 @@ export class BackupProgressRecord {
     const verifiedNames = progress?.destinations[key]?.backups.map(({ name }) => name) ?? []
 
     // The same place may have had another key, as when a disk is mounted elsewhere after a restore.
-    const unverifiedTimes = Object.values(progress?.destinations ?? {}).flatMap(({ backups, unverifiedTimes = [] }) => [
+    const destinations = Object.values(progress?.destinations ?? {})
+    const unverifiedTimes = destinations.flatMap(({ backups, unverifiedTimes = [] }) => [
       ...unverifiedTimes,
       ...backups.map(({ madeAt }) => Date.parse(madeAt)),
     ])
-    return { shopId, startedAt, verifiedNames, unverifiedTimes }
+    const lastSequence = destinations
+      .flatMap(({ backups }) => backups.flatMap(({ name, size }) => parseStoredBackup({ name, bytes: size }) ?? []))
+      .reduce((highest, { sequence }) => Math.max(highest, sequence), 0)
+
+    return { shopId, startedAt, lastSequence, verifiedNames, unverifiedTimes }
   }
 
   /**

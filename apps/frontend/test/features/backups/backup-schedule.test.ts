@@ -126,11 +126,34 @@ t.test('only the newest 700 unfinished attempts are remembered', async t => {
   t.strictSame(unverifiedTimes, [...times.slice(1), 700_000])
 })
 
+t.test('if too many backups are away, the oldest one is forgotten', async t => {
+  const toBackup = (seconds: number) => ({ name: '', madeAt: new Date(seconds * 1000).toISOString(), size: 1 })
+  const backups = Array.from({ length: 700 }, (_, index) => toBackup(700 - index))
+  const result = { foundTimes: [], foreignBackups: [], unverifiedTimes: [], warnings: [], cleanupProblem: null }
+  const progress = finishAttempt({ ...initialProgress, backups }, { ...result, backups: [toBackup(701)] }, 701_000)
+
+  const { unverifiedTimes = [] } = startAttempt(progress, 702_000, 'UTC')
+  t.strictSame([unverifiedTimes.includes(1000), unverifiedTimes.includes(700_000)], [false, true])
+})
+
 const createSharedState = () => ({
   isLoaded: true,
   records: new FakeRecords(),
   pause: { createLocationWrites: () => [] },
   vault: {},
+})
+
+t.test('a series has the highest number of any destination, since one place can have two keys', async t => {
+  const record = new BackupProgressRecord(createSharedState())
+  const getLastSequence = async (key: string) => (await record.getSeries(key, '0123456789ab', 0)).lastSequence
+  t.equal(await getLastSequence('disk'), 0)
+
+  for (const [key, numbers] of Object.entries({ disk: ['000042', '000009'], bucket: ['000003'] })) {
+    const names = numbers.map(number => `bazaar-0123456789ab-${number}-20260131T030000Z.jsonl`)
+    const backups = names.map(name => ({ name, madeAt: '2026-01-31T03:00:00.000Z', size: 1 }))
+    await record.update(key, progress => ({ ...progress, backups }))
+  }
+  t.strictSame(await Promise.all(['disk', 'bucket', 'remounted disk'].map(getLastSequence)), [42, 42, 42])
 })
 
 t.test('beyond 12 destinations, the one that has gone longest without a change is forgotten', async t => {
