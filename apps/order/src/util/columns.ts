@@ -2,36 +2,54 @@ const chunkBits = 12
 const chunkLength = 1 << chunkBits
 const bitsPerWord = 32
 
-/** A growable array of unsigned 32-bit integers. It is stored in chunks, so that growing never copies elements. */
-export class Uint32Column {
-  readonly #chunks: Uint32Array[] = []
+type Chunk = Uint32Array | Float64Array
+
+/** A growable array of numbers. It is stored in chunks, so that growing never copies elements. */
+abstract class Column {
+  readonly #chunks: Chunk[] = []
   #length = 0
+
+  protected abstract createChunk(): Chunk
 
   get length(): number {
     return this.#length
   }
 
   push(value: number): void {
-    if (this.#length % chunkLength === 0) this.#chunks[this.#length / chunkLength] = new Uint32Array(chunkLength)
+    if (this.#length % chunkLength === 0) this.#chunks[this.#length / chunkLength] = this.createChunk()
     this.set(this.#length, value)
     this.#length++
   }
 
   /** `index` must be less than `length`. */
   set(index: number, value: number): void {
-    const chunk = this.#chunks[index >>> chunkBits] as Uint32Array
+    const chunk = this.#chunks[index >>> chunkBits] as Chunk
     chunk[index & (chunkLength - 1)] = value
   }
 
   /** `index` must be less than `length`. */
   at(index: number): number {
-    const chunk = this.#chunks[index >>> chunkBits] as Uint32Array
+    const chunk = this.#chunks[index >>> chunkBits] as Chunk
     return chunk[index & (chunkLength - 1)] as number
   }
 
   truncate(length: number): void {
     this.#length = length
     this.#chunks.length = Math.ceil(length / chunkLength)
+  }
+}
+
+/** Keeps only the lowest 32 bits of each value. */
+export class Uint32Column extends Column {
+  protected createChunk(): Chunk {
+    return new Uint32Array(chunkLength)
+  }
+}
+
+/** Holds any safe integer. Order numbers need this, because a restore can make them jump past 32 bits. */
+export class Float64Column extends Column {
+  protected createChunk(): Chunk {
+    return new Float64Array(chunkLength)
   }
 }
 

@@ -320,7 +320,8 @@ t.test('reports and stock histories continue across a stretch of the log that is
 })
 
 t.test('a search stops after 200,000 orders without a match, and says where to continue', async t => {
-  const ledger = { lastOrderNumber: 200_001, getOrderState: () => 'placed' } as never
+  const numbers = Array.from({ length: 200_001 }, (_, row) => row + 1)
+  const ledger = { listNumbers: (after: number) => numbers.slice(after), getOrderState: () => 'placed' } as never
   const query = { limit: 1, state: 'cancelled' } as const
   t.strictSame(listOrders(ledger, query, zone), { orders: [], next: 200_000 })
   t.strictSame(listOrders(ledger, { ...query, after: 200_000 }, zone), { orders: [], next: null })

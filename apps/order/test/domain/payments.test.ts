@@ -131,6 +131,41 @@ t.test("a lost order's number is skipped unless it was issued, and event IDs don
   t.strictSame(ledger.positions.steps, [])
 })
 
+t.test('an order with a number above 32 bits is found by each index', async t => {
+  const { run, read, list, ledger } = await createShop()
+  const number = 22_000_000_001
+  const lines = [{ name: 'Tux', quantity: 1 }]
+  await run({ type: 'skip', key: 'store skip', number: 20_000_000_000 })
+  await run({ type: 'order', key: 'store large', lines, hold: 60, reference: 'A-7', customer: 'ada' })
+  await run({ type: 'payment', key: 'store payment', number, ifIndex: read(number).index, update: { payment: open } })
+
+  t.strictSame(await list({ reference: 'A-7', limit: 10 }), [number])
+  t.strictSame(await list({ customer: 'ada', limit: 10 }), [number])
+  t.strictSame([...ledger.storeOrders.listAll(0)], [1, number])
+  t.equal(ledger.findOrderByStripeId('cs_live_a')?.number, number)
+})
+
+t.test('one page of orders crosses any gap in the numbers, also from a cursor inside the gap', async t => {
+  const { run, reserve, reader } = await createShop()
+  await run({ type: 'skip', key: 'store skip', number: 20_000_000_000 })
+  await reserve(1)
+  const large = 22_000_000_001
+
+  for (const [query, numbers, next] of [
+    [{}, [1, large], null],
+    [{ limit: 1 }, [1], 1],
+    [{ after: 5000 }, [large], null],
+    [{ after: large }, [], null],
+    [{ before: Number.MAX_SAFE_INTEGER }, [large, 1], null],
+    [{ before: large }, [1], null],
+    [{ before: 5000 }, [1], null],
+    [{ before: 1 }, [], null],
+  ] as const) {
+    const page = (await reader.read({ limit: 10, ...query })) as OrderPage
+    t.strictSame([page.orders.map(({ number }) => number), page.next], [numbers, next], JSON.stringify(query))
+  }
+})
+
 t.test('an order that an older leader has expired is only placed if its items are in stock', async t => {
   const { pay, expire, read, reserve, reader, lastEntry } = await createShop()
   await expire()

@@ -83,9 +83,7 @@ function* listCandidates(
     yield* isAscending ? remaining.reverse() : remaining
   } else if (flags !== undefined) {
     yield* ledger.listFlagged(flags, before ?? after, isAscending ? 1 : -1)
-  } else if (isAscending) {
-    for (let number = after + 1; number <= ledger.lastOrderNumber; number++) yield number
   } else {
-    for (let number = Math.min(before - 1, ledger.lastOrderNumber); number >= 1; number--) yield number
+    yield* ledger.listNumbers(before ?? after, isAscending ? 1 : -1)
   }
 }

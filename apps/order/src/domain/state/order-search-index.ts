@@ -1,5 +1,5 @@
 import { extractReferenceNumber, normalizeForSearch, type OrderLogEvent } from '@bazaar/contract'
-import { Uint32Column } from '../../util/columns.ts'
+import { Float64Column, Uint32Column } from '../../util/columns.ts'
 import { hashString } from './idempotency-key-index.ts'
 
 /** The fields by which an order can be searched. */
@@ -25,7 +25,7 @@ export class OrderSearchIndex {
   /** For each item, the hash of its text. */
   readonly #hashes = new Uint32Column()
   /** For each item, the number of its order. */
-  readonly #orderNumbers = new Uint32Column()
+  readonly #orderNumbers = new Float64Column()
 
   constructor(seed: number) {
     this.#seed = seed

@@ -274,12 +274,22 @@ export class OrderTable {
     return this.flags.has(flag, this.#getRow(number))
   }
 
-  /** Yields the orders with any of the flags: those above `cursor` if `step` is 1, or else those below it. */
+  /** Yields the numbers of the orders above `cursor` if `step` is 1, or else of those below it. */
+  *listNumbers(cursor: number, step: 1 | -1): Iterable<number> {
+    const start = this.#findRowBeyond(cursor, step)
+    for (let row = start; row >= 0 && row < this.orderCount; row += step) yield this.#getOrderNumber(row)
+  }
+
+  /** Like `listNumbers`, but only the orders with any of the flags. */
   *listFlagged(flags: readonly OrderFlag[], cursor: number, step: 1 | -1): Iterable<number> {
+    const start = this.#findRowBeyond(cursor, step)
+    for (const row of this.flags.listRows(flags, start, step)) yield this.#getOrderNumber(row)
+  }
+
+  /** The first row past the order number `cursor` in the direction of `step`. It may be just outside the table. */
+  #findRowBeyond(cursor: number, step: 1 | -1): number {
     const lastBelow = step === 1 ? cursor : cursor - 1
     const countBelow = binarySearch(this.orderCount, row => this.#getOrderNumber(row) > lastBelow)
-    const start = step === 1 ? countBelow : countBelow - 1
-
-    for (const row of this.flags.listRows(flags, start, step)) yield this.#getOrderNumber(row)
+    return step === 1 ? countBelow : countBelow - 1
   }
 }

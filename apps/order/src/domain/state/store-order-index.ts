@@ -5,13 +5,13 @@ import {
   isVoidPracticeSale,
   type OrderLogEvent,
 } from '@bazaar/contract'
-import { binarySearch, Uint32Column } from '../../util/columns.ts'
+import { binarySearch, Float64Column } from '../../util/columns.ts'
 import { OrderSearchIndex } from './order-search-index.ts'
 
 /** Keeps track of the orders that were placed in the online store, and of the practice sales voided with them. */
 export class StoreOrderIndex {
   /** In ascending order. */
-  readonly #numbers = new Uint32Column()
+  readonly #numbers = new Float64Column()
   readonly #activeNumbers = new Set<number>()
   readonly #voidNumbers = new Set<number>()
   readonly #stripeIds: OrderSearchIndex

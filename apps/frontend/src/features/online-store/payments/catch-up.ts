@@ -283,7 +283,10 @@ function mayHaveEnded({ payment, until }: StoreOrder, openIds: ReadonlySet<strin
   return payment.status === 'open' ? !openIds.has(payment.sessionId) : payment.status === 'processing' && until <= now
 }
 
-/** Returns the order number in a session's metadata, or 0 if someone has removed or garbled it in Stripe. */
+/**
+ * Returns the order number in a session's metadata, or 0 if someone has removed or garbled it in Stripe. More than 14
+ * digits count as garbled, because skipping past such a number could exceed the 15 digits that the admin accepts.
+ */
 function getOrderNumber({ metadata }: Pick<CheckoutSession, 'metadata'>): number {
-  return /^\d{1,12}$/.test(metadata.order ?? '') ? Number(metadata.order) : 0
+  return /^\d{1,14}$/.test(metadata.order ?? '') ? Number(metadata.order) : 0
 }

@@ -339,3 +339,15 @@ t.test("the oldest unsent email is the one queued first for a buyer, whatever it
   await add(400, createQueuedEmail('confirmation', 700))
   t.equal(await findOldest(), 500)
 })
+
+t.test('the oldest order comes first, however large the numbers are', async t => {
+  const outbox = openOutbox()
+  const numbers = [7, 9_999_999_998, 9_999_999_999, 10_000_000_000]
+  await outbox.update(numbers.toReversed().map(queueConfirmation))
+
+  const orders = await Array.fromAsync(outbox.scan(() => true))
+  t.strictSame(
+    orders.map(({ number }) => number),
+    numbers,
+  )
+})

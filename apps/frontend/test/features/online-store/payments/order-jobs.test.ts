@@ -300,3 +300,26 @@ t.test("a session that the catch-up logs gets its deadline from the leader's clo
 
   t.strictSame(deadlines, [2_900_000, 2_960_000])
 })
+
+t.test("the catch-up skips a lost order's number of 13 digits, but not one that no shop can have issued", async t => {
+  const skipped: number[] = []
+  const sessions = ['1000000000001', '999999999999999'].map(order => ({ id: `cs_${order}`, metadata: { order } }))
+
+  await new CatchUp({
+    account: {
+      stripe: { listUnexpandedSessions: (status: string) => (status === 'open' ? sessions : []), expireSession() {} },
+    },
+    orders: {
+      listActive: () => [],
+      find: async () => null,
+      findByStripeId: async () => null,
+      skipPast: async (number: number) => skipped.push(number),
+    },
+    rebuilder: { lostSessionIds: [], expectsOrder: () => true },
+    positions: { isLoaded: true },
+    testOrders: { voidIfDue() {} },
+    getAuditStart: () => 0,
+  }).run()
+
+  t.strictSame(skipped, [1_000_000_000_001])
+})

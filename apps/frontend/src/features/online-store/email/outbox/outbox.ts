@@ -91,9 +91,12 @@ export class Outbox {
         .map(path => path.slice(prefix.length)),
     )
 
-    for (const id of new Set(ids.sort())) {
+    for (const id of new Set(ids.sort((a, b) => Number(a) - Number(b)))) {
       const shard = await readShard(this.#records, id)
-      for (const [number, emails] of Object.entries(shard)) yield { number: Number(number), emails }
+      const orders = Object.entries(shard).map(([number, emails]) => ({ number: Number(number), emails }))
+
+      // An object lists its keys in numeric order only if they fit in 32 bits.
+      yield* orders.sort((a, b) => a.number - b.number)
     }
   }
 
@@ -141,7 +144,7 @@ export function isQueuedForSeller({ kind, status }: OutboxEmail): boolean {
   return status === 'queued' && kind === 'new-order'
 }
 
-/** The padding makes the paths sort like the orders. */
+/** The ID is part of stored paths, so its padding can't change. */
 function getShardId(number: number): string {
   return String(Math.floor(number / ordersPerShard)).padStart(8, '0')
 }
