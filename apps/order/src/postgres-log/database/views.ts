@@ -45,6 +45,7 @@ export class SqlViewManager {
   readonly #warn: (message: string) => void
   /** The views that are not yet known to exist in their current version. */
   #uncheckedViews = new Set(viewNames)
+  #isEncodingChecked = false
   #lastViewFailureAtMs = Number.NEGATIVE_INFINITY
   /** The index of the last log entry that is included in `bazaar_stock`, as far as this replica knows. */
   #stockIndex = 0
@@ -61,6 +62,7 @@ export class SqlViewManager {
    * Creates missing views and replaces outdated views. A view that is in use is skipped, and a later call retries it.
    */
   async ensureViews(session: PostgresSession): Promise<void> {
+    if (!this.#isEncodingChecked) await this.#checkEncoding(session)
     if (this.#uncheckedViews.size === 0 || systemClock.now() - this.#lastViewFailureAtMs < retryDelayMs) return
 
     for (const name of this.#uncheckedViews) {
@@ -118,6 +120,18 @@ export class SqlViewManager {
     }
 
     return true
+  }
+
+  /** Log lines are ASCII, so any database can store them. Only the views turn their escapes back into characters. */
+  async #checkEncoding(session: PostgresSession): Promise<void> {
+    const encoding = await session.queryValue(statements.selectEncoding)
+    this.#isEncodingChecked = true
+    if (encoding === 'UTF8') return
+
+    this.#warn(
+      `the database's encoding is ${encoding}, so the SQL views can fail on text that isn't ASCII. ` +
+        "Orders aren't affected. To use the views, move the shop to a database created with ENCODING 'UTF8'",
+    )
   }
 
   #warnOnce(message: string): void {

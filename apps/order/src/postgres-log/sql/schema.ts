@@ -1,3 +1,5 @@
+import { createdAt, lineJson, parseJson, rawField, stringField, toTimestamp } from './line-fields.ts'
+
 /**
  * SQL that creates the tables:
  * - `bazaar_log`: one row per log entry. The primary key stops two leaders from writing the same index.
@@ -24,36 +26,6 @@ INSERT INTO bazaar_counted VALUES (1, 0) ON CONFLICT DO NOTHING;
 CREATE TABLE IF NOT EXISTS bazaar_stock (
   name text PRIMARY KEY, price numeric, quantity bigint, on_sale boolean, title text, per_customer bigint
 );`
-
-/**
- * Matches the JSON escapes that PostgreSQL rejects: NUL and unpaired surrogates. Older releases may have stored them.
- */
-const invalidEscapePattern = String.raw`\\u0000|\\ud[89ab]..(?!\\ud[c-f])|(?<!\\ud[89ab]..)\\ud[c-f]..`
-
-/** SQL that parses a log line as JSON. Unicode escapes that PostgreSQL would reject are first replaced with U+FFFD. */
-const parseJson = (line: string): string =>
-  String.raw`(CASE strpos(${line}, '\u') WHEN 0 THEN ${line} ELSE regexp_replace(${line}, '${invalidEscapePattern}', '\\ufffd', 'g') END)::json`
-const lineJson = parseJson('line')
-
-/** SQL for a time that is stored in ms since 1970. A 0 becomes NULL. */
-const toTimestamp = (ms: string): string => `to_timestamp(nullif(${ms}, 0) / 1000.0)`
-
-/** SQL that extracts a JSON field from a log line without parsing: the text between `"name":` and the next comma. */
-const rawField = (name: string): string => `nullif(split_part(split_part(line, '"${name}":', 2), ',', 1), '')`
-
-/** Like `rawField`, but for a string without commas, such as a type or a state. Strips the quotes. */
-const stringField = (name: string): string => `(trim('"' FROM ${rawField(name)}) COLLATE "default")`
-
-/**
- * SQL for an order's creation time in ms. It searches for `"created":1`, which includes the timestamp's first digit, so
- * that it doesn't match a client's own field such as `"created":"today"`. That digit is then put back in front.
- */
-const createdMs = `('1' || nullif(split_part(split_part(line, '"created":1', 2), ',', 1), ''))`
-
-/** SQL for the column `created_at`. The index `bazaar_log_created` must use the same expression to speed up queries. */
-const createdAt = toTimestamp(
-  `(CASE ${stringField('type')} WHEN 'order' THEN ${createdMs} ELSE ${rawField('at')} END)::bigint`,
-)
 
 /** SQL that strips the client's name from a stored idempotency key: `@checkout cart-7` becomes `cart-7`. */
 const stripClientName = (key: string): string => `regexp_replace(${key}, '^@[^ ]+ ', '')`
@@ -110,6 +82,16 @@ INSERT INTO bazaar_stock ${selectChangedStock('$1::bigint', '$2::bigint')} LEFT 
 WHERE EXISTS (SELECT FROM counting)
 ON CONFLICT (name) DO UPDATE SET (price, quantity, on_sale, title, per_customer) =
   (excluded.price, excluded.quantity, excluded.on_sale, excluded.title, excluded.per_customer)`
+
+/**
+ * PL/pgSQL that clears `bazaar_stock` if it has a garbled SKU, so that it's computed from the log again. Releases up to
+ * 1.7 cache `DVD\udemy` as `DVD\ufffd`, which splits the product's stock between two rows. They also do so during an
+ * upgrade and after a rollback, so this runs at every start, whatever the view's version.
+ */
+const clearGarbledStock = String.raw`IF EXISTS (SELECT FROM bazaar_stock WHERE strpos(name, '\ufffd') > 0) THEN
+    UPDATE bazaar_counted SET index = 0;
+    DELETE FROM bazaar_stock;
+  END IF;`
 
 /** SQL for the view `stock_history`: one row per change to a product's stock, price, or availability. */
 const stockHistory = `
@@ -208,7 +190,7 @@ WHERE item.quantity IS DISTINCT FROM 0`,
  * Raise this version when a view changes. `CREATE OR REPLACE VIEW` can only add columns at the end, so keep the old
  * ones.
  */
-const viewVersion = 6
+const viewVersion = 7
 
 /**
  * The text for `COMMENT ON VIEW`, by which Bazaar recognizes its own views. Older releases expect exactly this text.
@@ -244,6 +226,7 @@ export const buildViewSql = (name: keyof typeof views): string => `DO $$ BEGIN
     COMMENT ON VIEW ${name} IS '${bazaarViewComment}';
     COMMENT ON COLUMN ${name}.${getFirstColumn(name)} IS 'version ${viewVersion}';
   END IF;
+  ${name === 'stock' ? clearGarbledStock : ''}
 END $$`
 
 /** SQL that is true if a table or index is missing. */
@@ -256,14 +239,20 @@ SELECT pg_advisory_xact_lock(hashtext('bazaar schema'));
 ${createTablesSql}
 CREATE INDEX IF NOT EXISTS bazaar_log_number ON bazaar_log (number, index) WHERE number IS NOT NULL;`
 
+/**
+ * Releases up to 1.7 have the index `bazaar_log_created`, on another expression. It's left in place, because they would
+ * build it again during an upgrade or after a rollback.
+ */
+const createdAtIndex = 'bazaar_log_created_at'
+
 /** SQL that tells whether the index on `created_at` is missing or was never finished. */
-export const isCreatedAtIndexMissingSql = `SELECT coalesce((SELECT NOT indisvalid FROM pg_index WHERE indexrelid = to_regclass('bazaar_log_created')), true)`
+export const isCreatedAtIndexMissingSql = `SELECT coalesce((SELECT NOT indisvalid FROM pg_index WHERE indexrelid = to_regclass('${createdAtIndex}')), true)`
 
 /**
  * The statements that build the index on `created_at` without blocking writes. They cannot run inside a transaction.
  */
 export const createdAtIndexStatements = [
   'SET lock_timeout = 0',
-  'DROP INDEX CONCURRENTLY IF EXISTS bazaar_log_created',
-  `CREATE INDEX CONCURRENTLY bazaar_log_created ON bazaar_log ((${createdAt})) WHERE number IS NOT NULL`,
+  `DROP INDEX CONCURRENTLY IF EXISTS ${createdAtIndex}`,
+  `CREATE INDEX CONCURRENTLY ${createdAtIndex} ON bazaar_log ((${createdAt})) WHERE number IS NOT NULL`,
 ]

@@ -231,6 +231,8 @@ EXCEPTION WHEN SQLSTATE 'BZ000' THEN NULL; END $$`,
 
   isViewOutdated: { name: 'outdated', text: `SELECT ${isMissingOrOutdated('$1::text')}`, nonFatalCodes: anySqlState },
 
+  selectEncoding: { name: 'encoding', text: 'SHOW server_encoding' },
+
   /** Lists the sessions that are reading the view `$1`, which keeps it from being replaced. */
   selectViewReaders: {
     name: 'readers',

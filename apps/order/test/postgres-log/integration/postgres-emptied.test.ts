@@ -47,7 +47,7 @@ async function setUp(t: Test) {
   await waitFor('an entry', () => first.log.propose([createPayload('kept')]).catch(() => null))
   const replicas = [first, await start()]
   await waitFor('the follower has it', () => replicas[1].readCache().includes('kept'))
-  const isIndexValid = "SELECT indisvalid FROM pg_index WHERE indexrelid = to_regclass('bazaar_log_created')"
+  const isIndexValid = "SELECT indisvalid FROM pg_index WHERE indexrelid = to_regclass('bazaar_log_created_at')"
   await waitFor('the index is built', () => sql(isIndexValid) === 't')
 
   const dump = run('pg_dump', ['-Fc', databaseUrl])

@@ -7,7 +7,7 @@ import { ensureTables } from '../../../src/postgres-log/database/views.ts'
 import { openPostgresLog } from '../../../src/postgres-log/log/open-postgres-log.ts'
 
 const skip = postgresSkipReason
-const isIndexValid = "SELECT indisvalid FROM pg_index WHERE indexrelid = to_regclass('bazaar_log_created')"
+const isIndexValid = "SELECT indisvalid FROM pg_index WHERE indexrelid = to_regclass('bazaar_log_created_at')"
 
 async function setUp(t: Test) {
   const server = await ReplicatedPostgresServer.create()

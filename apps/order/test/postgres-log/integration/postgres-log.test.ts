@@ -456,7 +456,7 @@ t.test('a replica that starts without a cache downloads the whole log', { skip: 
   await t.test('queries on the views do not scan the whole log', async t => {
     const stockLagSql = 'SELECT (SELECT max(index) FROM bazaar_log) - index FROM bazaar_counted'
     await waitFor('the stock table to catch up', () => Number(server.sql(stockLagSql)) <= 200)
-    const isIndexValid = "SELECT indisvalid FROM pg_index WHERE indexrelid = to_regclass('bazaar_log_created')"
+    const isIndexValid = "SELECT indisvalid FROM pg_index WHERE indexrelid = to_regclass('bazaar_log_created_at')"
     await waitFor('the index to be built', () => server.sql(isIndexValid) === 't')
     const newestOrderQueries = ['number', 'created_at'].map(
       column => `SELECT number FROM orders ORDER BY ${column} DESC LIMIT 3`,
