@@ -450,3 +450,19 @@ t.test('hooks resume confirms a paused shop only if it has no online store', asy
   await run(hooksCommand, 'resume')
   t.hasStrict(writes, [{ route: 'PUT /store', body: { oldIsGone: true } }])
 })
+
+t.test("a rolling restart stops at a replica that can't connect to the database, and says why", async t => {
+  const processes = ['order-1', 'order-2'].map(name => ({ name, state: 'up', commitIndex: 5, leader: 'order-2' }))
+  const restart = t.captureFn(async (name: string) => {
+    Object.assign(processes[0], { leader: null, trouble: 'the database has two primaries' })
+    return name
+  })
+  const cluster = { status: async () => ({ data: '/shop', leader: 'order-2', processes }), restart } as never
+  let nowMs = 0
+  t.capture(performance, 'now', () => (nowMs += 60_000))
+
+  await t.rejects(performRollingRestart(cluster), {
+    message: 'order-1 has not caught up within 60 s: the database has two primaries',
+  })
+  t.strictSame(restart.args().flat(), ['order-1'])
+})
