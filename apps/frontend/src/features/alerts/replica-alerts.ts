@@ -9,7 +9,9 @@ export const outageGraceMs = 15_000
 /** Stands for the whole shop among the names of replicas. */
 const wholeShop = ''
 
-/** Reports order replicas that stay down, and a shop that can't take orders for another reason. */
+type Problem = Pick<Alert, 'cause' | 'subject' | 'detail' | 'message'>
+
+/** Reports order replicas that stay down or disconnected, and a shop that can't take orders for another reason. */
 export class ReplicaAlerts {
   readonly #onsets = new Onsets()
 
@@ -21,19 +23,24 @@ export class ReplicaAlerts {
 
     // A lost quorum and a full disk have their own alerts.
     const isExplained = !hasQuorum || running.some(({ diskFull, isStalled }) => diskFull || isStalled)
-    const onsets = this.#onsets.observe(isClosed && !isExplained ? [wholeShop, ...downNames] : downNames, now)
+    const problems = new Map<string, Problem>()
+    if (isClosed && !isExplained) problems.set(wholeShop, describeOutage(readinessError.message))
+    for (const name of downNames) problems.set(name, describeReplica(name, hasQuorum))
+    for (const { name, trouble } of running) {
+      if (!isClosed && trouble !== undefined) problems.set(name, describeDisconnectedReplica(name, trouble))
+    }
 
-    return [...onsets]
+    return [...this.#onsets.observe([...problems.keys()], now)]
       .filter(([, since]) => now - since >= outageGraceMs)
       .map(([name, since]) => ({
         kind: 'replica-down',
         since: new Date(since).toISOString(),
-        ...(name === wholeShop ? describeOutage(readinessError?.message ?? '') : describeReplica(name, hasQuorum)),
+        ...(problems.get(name) as Problem),
       }))
   }
 }
 
-function describeReplica(name: string, hasQuorum: boolean): Pick<Alert, 'cause' | 'subject' | 'message'> {
+function describeReplica(name: string, hasQuorum: boolean): Problem {
   const effect = hasQuorum ? 'The shop still takes orders, but has less protection.' : "The shop can't take orders."
   const fix = `Check that its server is running, and see why it stopped with bazaar logs ${name}.`
 
@@ -44,7 +51,12 @@ function describeReplica(name: string, hasQuorum: boolean): Pick<Alert, 'cause' 
   }
 }
 
-function describeOutage(detail: string): Pick<Alert, 'cause' | 'detail' | 'message'> {
+function describeDisconnectedReplica(name: string, detail: string): Problem {
+  const message = `Replica ${name} can't use the database (${detail}). The other replicas still take orders.`
+  return { cause: 'degraded', subject: name, detail, message }
+}
+
+function describeOutage(detail: string): Problem {
   const fix = 'Check the servers and any database with bazaar status and bazaar logs.'
   return { cause: 'not-ready', detail, message: `The shop can't take orders (${detail}). ${fix}` }
 }

@@ -66,6 +66,16 @@ t.test('a replica has an alert only if it stays down', async t => {
   t.strictSame(replicas.observe(createStatus({}, {}, {}), null, 3 * outageGraceMs), [], 'they are all back')
 })
 
+t.test("a follower that can't connect to the database has an alert with the reason", async t => {
+  const replicas = new ReplicaAlerts()
+  const status = createStatus({}, { trouble: 'the database has two primaries' }, {})
+  t.strictSame(replicas.observe(status, null, 0), [])
+  assertShape(t, replicas.observe(status, null, outageGraceMs), [
+    { cause: 'degraded', subject: 'order-2', message: /two primaries/ },
+  ])
+  t.strictSame(replicas.observe(status, new BazaarError('NO_QUORUM', 'no leader'), outageGraceMs), [])
+})
+
 t.test("a shop that can't take orders has an alert, unless it is a standby or its disk is full", async t => {
   const observeForLong = (status: ClusterStatus, error: BazaarError) => {
     const replicas = new ReplicaAlerts()

@@ -277,16 +277,17 @@ function describeProxyProblem(alert: Alert): AlertWording {
   return { ...common, title: t('All customers share one IP address'), text }
 }
 
-function describeOutage({ cause, subject }: Alert): AlertWording {
+function describeOutage({ cause, subject, detail }: Alert): AlertWording {
   const isSelling = cause === 'degraded'
+  const text = isSelling
+    ? t('You can still sell. Check that its server is running.')
+    : t('Selling has stopped. Check that your servers are running.')
 
   return {
     icon: 'system',
     isUrgent: !isSelling,
     title: subject === undefined ? t('The shop can’t take orders') : t('Replica {name} is down', { name: subject }),
-    text: isSelling
-      ? t('You can still sell. Check that its server is running.')
-      : t('Selling has stopped. Check that your servers are running.'),
+    text: detail ? `${text} · ${detail}` : text,
     action: toSettings(t('View system'), 'system'),
   }
 }
