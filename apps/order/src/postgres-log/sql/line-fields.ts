@@ -9,7 +9,7 @@ const invalidEscapePattern = String.raw`\\u0000|\\ud[89ab]..(?!\\ud[c-f])|(?<!\\
  * SQL that parses a log line as JSON. Unicode escapes that PostgreSQL would reject are first replaced with U+FFFD.
  *
  * The text `CORP\uday` is logged as `CORP\\uday`, whose second backslash seems to begin such an escape. So escaped
- * backslashes are hidden meanwhile, as a control character that JSON never contains.
+ * backslashes are temporarily swapped for a control character that JSON never contains.
  */
 export function parseJson(line: string): string {
   const hidden = String.raw`replace(${line}, '\\', chr(1))`
@@ -31,7 +31,7 @@ export const stringField = (name: string): string => `(trim('"' FROM ${rawField(
 
 /**
  * SQL for an order's creation time in ms. A client's own field, such as `"created":"today"`, may come first in the
- * line. Its value is never a number, so it doesn't match.
+ * line. It doesn't match, because the values in an order's `data` are always strings.
  */
 const createdMs = `substring(line FROM '"created":([0-9]+)')`
 

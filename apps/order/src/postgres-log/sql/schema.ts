@@ -84,11 +84,15 @@ ON CONFLICT (name) DO UPDATE SET (price, quantity, on_sale, title, per_customer)
   (excluded.price, excluded.quantity, excluded.on_sale, excluded.title, excluded.per_customer)`
 
 /**
- * PL/pgSQL that clears `bazaar_stock` if it has a garbled SKU, so that it's computed from the log again. Releases up to
- * 1.7 cache `DVD\udemy` as `DVD\ufffd`, which splits the product's stock between two rows. They also do so during an
- * upgrade and after a rollback, so this runs at every start, whatever the view's version.
+ * SQL that is true if `bazaar_stock` has a garbled SKU. In a SKU such as `DVD\udemy`, releases up to 1.7 replace "demy"
+ * with the letters "fffd", which splits the product's stock between two rows. They also do so during an upgrade and
+ * after a rollback. The view `stock` then reads the whole log, until a replica starts and clears the table.
  */
-const clearGarbledStock = String.raw`IF EXISTS (SELECT FROM bazaar_stock WHERE strpos(name, '\ufffd') > 0) THEN
+const isStockGarbled = String.raw`EXISTS (SELECT FROM bazaar_stock WHERE strpos(name, '\ufffd') > 0)`
+
+const cachedStockIndex = `(SELECT CASE WHEN ${isStockGarbled} THEN 0 ELSE index END FROM bazaar_counted)`
+
+const clearGarbledStock = `IF ${isStockGarbled} THEN
     UPDATE bazaar_counted SET index = 0;
     DELETE FROM bazaar_stock;
   END IF;`
@@ -181,8 +185,8 @@ FROM (SELECT number, line FROM ${latestOrderEntries}) AS latest,
     json_to_recordset(lines) AS (name text, quantity bigint, price numeric, returned bigint)
   ) WITH ORDINALITY AS item (name, quantity, price, returned, place) ON true
 WHERE item.quantity IS DISTINCT FROM 0`,
-  stock: `${selectChangedStock('(SELECT index FROM bazaar_counted)', '(SELECT max(index) FROM bazaar_log)')}
-  FULL JOIN bazaar_stock AS known USING (name)`,
+  stock: `${selectChangedStock(cachedStockIndex, '(SELECT max(index) FROM bazaar_log)')}
+  FULL JOIN (SELECT * FROM bazaar_stock WHERE NOT ${isStockGarbled}) AS known USING (name)`,
   stock_history: stockHistory,
 } as const
 
