@@ -77,7 +77,16 @@ t.test('of two promoted standbys, the one with the longer log replaces a stalled
 
 t.test("two hosts that lead to the same server don't make the shop wait", async t => {
   const readLater = { ...initialState, heartbeatCount: 55 }
-  t.equal(choosePrimary([initialState, readLater]).primary, readLater)
+  t.equal(choosePrimary([initialState, readLater]).kind, 'use')
+})
+
+t.test("two promoted standbys with the same log can't be told apart, until a term is claimed on one", async t => {
+  const first = { ...initialState, timeline: 2 }
+  const second = { ...first, startedAt: 'Tuesday', heartbeatCount: 55 }
+  t.strictSame(choosePrimary([first, second]), { kind: 'undecided' })
+
+  const claimed = { ...first, claimedTerm: 4 }
+  t.equal(choosePrimary([second, claimed]).primary, claimed)
 })
 
 t.test('a new shop starts on the later timeline, without a test write to its missing tables', async t => {

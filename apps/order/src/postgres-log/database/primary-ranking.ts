@@ -12,10 +12,12 @@
 
 /** What a server that accepts writes has stored. */
 export interface PrimaryState {
+  /** When the server started. This identifies it, since two hosts in the URL may lead to the same server. */
+  readonly startedAt: string
   /** PostgreSQL's timeline. Promoting a standby gives it a later one. */
   readonly timeline: number
   /** `stalled` if a write is waiting for a standby, and `working` once a test write has been confirmed. */
-  commits: 'stalled' | 'working' | 'untested'
+  readonly commits: 'stalled' | 'working' | 'untested'
   /** The term and index of the last log entry. */
   readonly term: number
   readonly index: number
@@ -25,12 +27,12 @@ export interface PrimaryState {
   /** The last term that a leader has claimed, and how many heartbeats the leaders have written. */
   readonly claimedTerm: number
   readonly heartbeatCount: number
-  /** Whether a write of the leader is waiting for a standby. Such a write isn't visible in the members above yet. */
+  /** Whether a write of the leader is waiting for a standby. The index and the heartbeats don't count it yet. */
   readonly hasPendingWrite: boolean
 }
 
 export type PrimaryChoice<Primary> =
-  /** Use this server, and remember it under this timeline. */
+  /** Use this server, as if it had this timeline. */
   | { readonly kind: 'use'; readonly primary: Primary; readonly timeline: number }
   /** Wait for a test write on this server, and choose again. */
   | { readonly kind: 'test'; readonly primary: Primary }
@@ -42,23 +44,26 @@ export function choosePrimary<Primary extends PrimaryState>(primaries: readonly 
   const mayBeReplaced = (primary: Primary): boolean => primaries.some(other => mayBeSynchronousStandby(other, primary))
   const candidates = primaries.filter(primary => !(primary.commits === 'stalled' && mayBeReplaced(primary)))
   const [newest, ...others] = candidates.toSorted(compareNewestFirst) as [Primary, ...Primary[]]
+
+  // A new shop has nothing to lose, and no table for a test write.
   if (newest.index === 0) return { kind: 'use', primary: newest, timeline: newest.timeline }
 
-  // An old primary shows that it's stalled only once something is written to it.
   const tied = others.filter(other => isUnusedCopy(newest, other))
+
+  // An old primary shows that it's stalled only once something is written to it.
   const untested = [newest, ...tied].find(primary => primary.commits === 'untested' && mayBeReplaced(primary))
   if (untested !== undefined) return { kind: 'test', primary: untested }
   if (tied.length > 0) return { kind: 'undecided' }
 
   // A standby that was promoted by mistake has a later timeline than the real primary. A replica rejects a server that
-  // lacks entries only if its timeline is earlier than one that the replica remembers. So the chosen server is
-  // remembered as the latest, and that standby is rejected even while the real primary is down.
+  // lacks entries only if its timeline is earlier than one that the replica remembers. So the chosen server gets a
+  // made-up timeline above all others, and that standby is rejected even while the real primary is down.
   const timeline = Math.max(newest.timeline, ...others.map(other => other.timeline + 1))
   return { kind: 'use', primary: newest, timeline }
 }
 
 function compareNewestFirst(a: PrimaryState, b: PrimaryState): number {
-  return b.term - a.term || b.index - a.index || b.timeline - a.timeline || b.heartbeatCount - a.heartbeatCount
+  return b.term - a.term || b.index - a.index || b.timeline - a.timeline || b.claimedTerm - a.claimedTerm
 }
 
 /**
@@ -68,15 +73,17 @@ function compareNewestFirst(a: PrimaryState, b: PrimaryState): number {
 function mayBeSynchronousStandby(promoted: PrimaryState, old: PrimaryState): boolean {
   if (promoted.timeline <= old.timeline) return false
 
-  // Replicas keep claiming terms on a stalled primary, so a missing claim counts only if an entry has followed it.
+  // A stalled primary can collect any number of unconfirmed claims. Only an entry of the claimed term proves that a
+  // claim was confirmed.
   const claims = Number(old.term > promoted.claimedTerm)
+  // Counting up to two missing batches is enough.
   const batches = Number(old.index > promoted.index) + Number(old.indexBeforeLastBatch > promoted.index)
   const heartbeats = Math.max(0, old.heartbeatCount - promoted.heartbeatCount)
   return claims + batches + heartbeats + Number(old.hasPendingWrite) <= 1
 }
 
-/** Whether `promoted` has the same log as `old`, and no replica has claimed a term on it since its promotion. */
+/** Whether `promoted` is another server with the same log as `old`, on which no replica has claimed a later term. */
 function isUnusedCopy(promoted: PrimaryState, old: PrimaryState): boolean {
   const hasSameLog = promoted.index === old.index && promoted.lastBatchId === old.lastBatchId
-  return hasSameLog && promoted.timeline > old.timeline && promoted.claimedTerm <= old.claimedTerm
+  return hasSameLog && promoted.startedAt !== old.startedAt && promoted.claimedTerm <= old.claimedTerm
 }

@@ -1,6 +1,6 @@
 import { getPostgresHost, splitPostgresUrl } from '@bazaar/contract'
 import pg from 'pg'
-import { type PreparedStatement, statements } from '../sql/statements.ts'
+import type { PreparedStatement } from '../sql/statements.ts'
 import { connectClient, createClient, destroyConnection } from './connection.ts'
 import {
   connectionPoolerError,
@@ -8,19 +8,11 @@ import {
   getConnectionErrorCode,
   readOnlyDatabaseError,
   standbyServerError,
-  twoPrimariesError,
 } from './errors.ts'
-import { choosePrimary, type PrimaryState } from './primary-ranking.ts'
+import { pickSession } from './pick-session.ts'
 
 /** The default timeout for a query. */
 const defaultQueryTimeoutMs = 10_000
-
-/**
- * When several servers accept writes, the old primary may have to pass a test write, to prove that its standby still
- * confirms writes. This is that write's timeout. `isWaitingForStandby` reports a write only after it has waited for a
- * second. The timeout is longer, so that the next attempt to connect sees a test write that got stuck.
- */
-const confirmationTimeoutMs = 1500
 
 /**
  * When a standby has responded but the DNS lookups of other servers are still running, those lookups get this much
@@ -118,7 +110,7 @@ export class PostgresSession {
         try {
           const session = await PostgresSession.#connect(server, applicationName, hurry.promise)
           hurry.resolve()
-          return session
+          return { server, session }
         } catch (error) {
           if (error === standbyServerError) setTimeout(hurry.resolve, lookupGraceMs).unref()
           throw error
@@ -126,12 +118,13 @@ export class PostgresSession {
       }),
     )
 
-    const sessions = results.filter(result => result.status === 'fulfilled').map(result => result.value)
-    if (sessions.length === 1) return sessions[0] as PostgresSession
-    if (sessions.length > 1) return pickSession(sessions)
+    const connections = results.filter(result => result.status === 'fulfilled').map(result => result.value)
+    const errors = results.map(result => (result.status === 'rejected' ? result.reason : null))
+    if (connections.length === 0) throw combineConnectionErrors(servers, errors)
 
-    const errors = results.filter(result => result.status === 'rejected').map(result => result.reason as DatabaseError)
-    throw combineConnectionErrors(servers, errors)
+    // An error from PostgreSQL itself, such as "too many connections", shows that the server is still running.
+    const refusingServers = servers.filter((_, index) => errors[index] instanceof pg.DatabaseError)
+    return pickSession(connections, refusingServers)
   }
 
   static async #connect(url: string, applicationName: string, hurry: Promise<void>): Promise<PostgresSession> {
@@ -277,68 +270,6 @@ function combineConnectionErrors(servers: readonly string[], errors: readonly Da
   const commonCode = codes.size === 1 ? [...codes][0] : undefined
 
   return Object.assign(new Error(descriptions.join('; ')), { code: commonCode })
-}
-
-interface Primary extends PrimaryState {
-  readonly session: PostgresSession
-}
-
-/** Given one session per database server, returns the one to use, and closes the others. */
-async function pickSession(sessions: readonly PostgresSession[]): Promise<PostgresSession> {
-  let picked: PostgresSession | undefined
-  try {
-    const primaries = await Promise.all(sessions.map(inspectPrimary))
-    let choice = choosePrimary(primaries)
-    while (choice.kind === 'test') {
-      // If this write gets stuck, it throws, and the next attempt to connect finds the server stalled.
-      await choice.primary.session.query(statements.confirmLastIndex, [], confirmationTimeoutMs)
-      choice.primary.commits = 'working'
-      choice = choosePrimary(primaries)
-    }
-    if (choice.kind === 'undecided') throw twoPrimariesError
-
-    picked = choice.primary.session
-    picked.timeline = choice.timeline
-    return picked
-  } finally {
-    for (const session of sessions) {
-      if (session !== picked) session.end(new Error("this server wasn't picked"))
-    }
-  }
-}
-
-async function inspectPrimary(session: PostgresSession): Promise<Primary> {
-  const isStalled = (await session.queryValue(statements.isWaitingForStandby)) === true
-  const { term, index } = await readLastEntryId(session)
-
-  // A database without entries may have no tables yet.
-  const { rows } = index === 0 ? { rows: [] } : await session.query(statements.selectLatestWrites, [index])
-  const [lastBatchId, indexBeforeLastBatch, claimedTerm, heartbeatCount, hasPendingWrite] = rows[0] ?? []
-
-  return {
-    session,
-    timeline: session.timeline,
-    commits: isStalled ? 'stalled' : 'untested',
-    term,
-    index,
-    lastBatchId: Number(lastBatchId ?? 0),
-    indexBeforeLastBatch: Number(indexBeforeLastBatch ?? 0),
-    claimedTerm: Number(claimedTerm ?? 0),
-    heartbeatCount: Number(heartbeatCount ?? 0),
-    hasPendingWrite: hasPendingWrite === true,
-  }
-}
-
-export async function readLastEntryId(session: PostgresSession): Promise<{ term: number; index: number }> {
-  try {
-    const { rows } = await session.query(statements.selectLastEntry)
-    const [term, index] = rows[0] ?? []
-    return { term: Number(term ?? 0), index: Number(index ?? 0) }
-  } catch (error) {
-    // The only error that leaves the session open is that the log's table doesn't exist yet.
-    if (!session.isOpen) throw error
-    return { term: 0, index: 0 }
-  }
 }
 
 function runCopyQuery(client: pg.Client, text: string, onRow: (row: Buffer) => void): Promise<void> {

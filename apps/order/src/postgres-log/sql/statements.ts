@@ -11,7 +11,7 @@ export const lockClass = `('bazaar_leader'::regclass::oid::bigint % 2147483647):
 /** SQL for the two keys of the advisory lock that the leader holds: one for the shop, and one for the term. */
 const leaderLockKeys = (term: string): string => `${lockClass}, (${term} % 2147483647)::int`
 
-/** SQL that follows `FROM`, and finds the session that holds the leader's lock for `term`. It ends in a condition. */
+/** Tables and a `WHERE` clause that find the session with the leader's lock for `term`. Callers may append `AND …`. */
 const leaderSession = (term: string): string => `pg_locks JOIN pg_stat_activity USING (pid)
 WHERE datname = current_database() AND locktype = 'advisory' AND granted AND mode = 'ExclusiveLock'
   AND (classid, objid) = (${leaderLockKeys(term)})`
@@ -250,14 +250,15 @@ WHERE relation = to_regclass($1::text) AND granted AND pid <> pg_backend_pid()`,
 
   /**
    * Given the last log index `$1`, reads these members of `PrimaryState`: `lastBatchId`, `indexBeforeLastBatch`,
-   * `claimedTerm`, `heartbeatCount`, and `hasPendingWrite`.
+   * `claimedTerm`, `heartbeatCount`, `hasPendingWrite`, and `startedAt`.
    */
   selectLatestWrites: {
     name: 'writes',
     text: `SELECT last.xmin::text,
   (SELECT index FROM bazaar_log WHERE index < $1 AND NOT xmin = last.xmin ORDER BY index DESC LIMIT 1),
   term, beat,
-  EXISTS (SELECT FROM ${leaderSession('term')} AND wait_event = 'SyncRep')
+  EXISTS (SELECT FROM ${leaderSession('term')} AND wait_event = 'SyncRep'),
+  extract(epoch FROM pg_postmaster_start_time())::text
 FROM bazaar_leader, bazaar_log AS last WHERE id = 1 AND last.index = $1`,
   },
 

@@ -3,7 +3,8 @@ import t, { type Test } from 'tap'
 import { postgresSkipReason, ReplicatedPostgresServer } from '../../../../../test/support/postgres.ts'
 import { createTempDirectory } from '../../../../../test/support/temp-directory.ts'
 import { waitFor } from '../../../../../test/support/wait.ts'
-import { PostgresSession, readLastEntryId } from '../../../src/postgres-log/database/session.ts'
+import { readLastEntryId } from '../../../src/postgres-log/database/pick-session.ts'
+import { PostgresSession } from '../../../src/postgres-log/database/session.ts'
 import { statements } from '../../../src/postgres-log/sql/statements.ts'
 import { type DatabaseMember, startMember } from '../../fixtures/postgres-member.ts'
 
@@ -148,6 +149,11 @@ t.test('with two primaries', { skip: postgresSkipReason }, async t => {
 
       await shop.restartReplica()
       await shop.waitForTrouble(/^the database has two primaries .* until one of them stops/)
+
+      // With an invalid setting, PostgreSQL refuses every new session.
+      shop[stopped].sql("ALTER ROLE CURRENT_USER SET session_preload_libraries = 'missing'")
+      const opening = PostgresSession.open(shop.primary.getMultiHostUrl(shop.standby), 'bazaar records')
+      await t.rejects(opening, { code: 'TWO_PRIMARIES' }, "a server that refuses connections hasn't stopped")
 
       shop[stopped].kill()
       await shop.propose('afterward')
