@@ -482,6 +482,6 @@ t.test("a refund in forints can have decimals, although a price can't", async t 
     ['4,241.50', '4,241', '4242'].map(text => parseRefundAmount(text, order)),
     [4241.5, 4241, 'You can refund up to HUF\u00a04,241.50.'],
   )
-  t.equal(parsePriceInput('4,241.50'), 'Prices in this shop have 0 decimal places.')
+  t.equal(parsePriceInput('4,241.50'), 'Use at most 0 decimal places.')
   t.equal(parsePriceInput('x'), '“x” isn’t a valid price. Enter an amount such as 13.')
 })

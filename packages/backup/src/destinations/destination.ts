@@ -5,8 +5,8 @@ export interface BackupDestination {
   /** Returns the directory's path or the bucket's `s3://` URL, without credentials. */
   describe(): string
   /**
-   * Durably stores all of `content`, or nothing. Read the file back before relying on it, because a bucket can't always
-   * say which happened. An error from `content` passes unchanged.
+   * Durably stores all of `content`, or nothing. If a bucket's response was lost, this may resolve although nothing was
+   * stored, so read the file back. An error from `content` passes unchanged.
    */
   put(name: string, content: AsyncIterable<Uint8Array>): Promise<void>
   get(name: string): AsyncIterable<Buffer>

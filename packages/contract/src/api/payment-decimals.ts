@@ -1,6 +1,6 @@
 /**
  * A payment can have more decimals than a price. Prices in forints are whole, but Stripe calculates discounts and tax
- * in hundredths, so a customer can pay 4,241.50 forints and be owed them again.
+ * in hundredths, so a refund of 4,241.50 forints can be due.
  */
 
 import { getCurrencyDecimals, isWholeUnitCurrency } from './money.ts'
@@ -15,13 +15,13 @@ export const threeDecimalCurrencies: ReadonlySet<string> = new Set(['BHD', 'JOD'
  * How many decimals Stripe can refund: 0 for yen, and 2 for dollars. It is also 2 for currencies with three decimals,
  * because Stripe can refund 1.230 dinars, but not 1.234.
  */
-export function getRefundDecimals(currency: string): number {
+export function getStripeRefundDecimals(currency: string): number {
   return zeroDecimalCurrencies.has(currency) || isWholeUnitCurrency(currency) ? 0 : 2
 }
 
-/** How many decimals staff can enter for a refund. It must be able to match both a price and a payment at Stripe. */
+/** How many decimals staff can enter for a refund: those of a price, or Stripe's if it has more. */
 export function getMaxRefundDecimals(currency: string): number {
-  return Math.max(getCurrencyDecimals(currency) ?? 0, getRefundDecimals(currency))
+  return Math.max(getCurrencyDecimals(currency) ?? 0, getStripeRefundDecimals(currency))
 }
 
 /** Formats prices as usual, but doesn't round away a payment's decimals: HUF 4,990, and HUF 4,241.50. */
@@ -33,7 +33,7 @@ export function createMoneyFormatter(
   const priceOptions = { ...options, style: 'currency', currency } as const
   const priceFormatter = new Intl.NumberFormat(language, priceOptions)
   const { maximumFractionDigits: priceDecimals = 0 } = priceFormatter.resolvedOptions()
-  const paymentDecimals = getRefundDecimals(currency)
+  const paymentDecimals = getStripeRefundDecimals(currency)
   if (priceDecimals >= paymentDecimals) return priceFormatter
 
   return new Intl.NumberFormat(language, {

@@ -87,6 +87,7 @@ export function finishAttempt(progress: DestinationProgress, result: StoreResult
   // A backup that isn't there may be on a disk that comes back. Names have whole seconds.
   const getTime = ({ madeAt }: BackupListEntry) => Date.parse(madeAt)
   const presentTimes = new Set([...foundTimes, ...backups.map(getTime)])
+  // The oldest come first, because `startAttempt` keeps only the end of the list.
   const knownTimes = [...(progress.unverifiedTimes ?? []), ...progress.backups.map(getTime).reverse()]
   const absentTimes = knownTimes.filter(time => !presentTimes.has(time - (time % 1000)))
 

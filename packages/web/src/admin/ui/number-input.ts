@@ -52,7 +52,7 @@ function parseMoneyInput(text: string, decimals: number): NumberOrError {
   if (currency && shopCurrency && currency !== shopCurrency) {
     return t('This shop’s prices are in {own}, not in {currency}.', { own: shopCurrency, currency })
   }
-  if (round(value) !== value) return t('Prices in this shop have {decimals} decimal places.', { decimals })
+  if (round(value) !== value) return t('Use at most {decimals} decimal places.', { decimals })
 
   // The suggestion must differ from the bare digits, so it has either decimals or thousands separators.
   const isWhole = hasWholePrices && Number.isInteger(value)

@@ -285,7 +285,7 @@ function mayHaveEnded({ payment, until }: StoreOrder, openIds: ReadonlySet<strin
 
 /**
  * Returns the order number in a session's metadata, or 0 if someone has removed or garbled it in Stripe. More than 14
- * digits count as garbled, because skipping past such a number could exceed the 15 digits that the admin accepts.
+ * digits count as garbled: a restored shop continues after the highest number, and the admin accepts only 15 digits.
  */
 function getOrderNumber({ metadata }: Pick<CheckoutSession, 'metadata'>): number {
   return /^\d{1,14}$/.test(metadata.order ?? '') ? Number(metadata.order) : 0

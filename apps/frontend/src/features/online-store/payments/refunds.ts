@@ -3,7 +3,7 @@ import {
   addRefundPurposes,
   BazaarError,
   calculateRefundBalance,
-  getRefundDecimals,
+  getStripeRefundDecimals,
   type PaymentUpdate,
   type RefundParts,
   sleep,
@@ -118,7 +118,7 @@ export class Refunds {
     // This refund may have failed even without a `failedRefund`, because someone else's request can clear that. So the
     // amounts are compared too. A gap of less than a cent is only rounding: $9.99 satisfies a request for $9.995.
     const issued = sumIssuedRefunds(order)
-    const missingCents = sumAmounts([total, -issued]) * 10 ** getRefundDecimals(this.#deps.account.currency)
+    const missingCents = sumAmounts([total, -issued]) * 10 ** getStripeRefundDecimals(this.#deps.account.currency)
     if (missingCents >= 1) fail(`only ${issued} of ${total} has been refunded`)
   }
 

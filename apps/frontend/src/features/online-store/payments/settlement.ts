@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import {
   type Extra,
-  getRefundDecimals,
+  getStripeRefundDecimals,
   type LoggedOrder,
   maxHoldSeconds,
   type OrderPayment,
@@ -124,7 +124,7 @@ export function describeCharge(
     intentId: intentId ?? undefined,
     amount: fromMinorUnits(total, currency),
     currency,
-    decimals: getRefundDecimals(currency),
+    decimals: getStripeRefundDecimals(currency),
     tax: tax > 0 ? fromMinorUnits(tax, currency) : undefined,
   }
 }
