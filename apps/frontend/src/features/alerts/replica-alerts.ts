@@ -52,7 +52,7 @@ function describeReplica(name: string, hasQuorum: boolean): Problem {
 }
 
 function describeDisconnectedReplica(name: string, detail: string): Problem {
-  const message = `Replica ${name} can't use the database (${detail}). The other replicas still take orders.`
+  const message = `The shop still takes orders, but replica ${name} reports that ${detail}.`
   return { cause: 'degraded', subject: name, detail, message }
 }
 

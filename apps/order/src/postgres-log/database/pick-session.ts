@@ -1,6 +1,8 @@
+import { systemClock } from '@bazaar/contract'
 import { type PreparedStatement, statements } from '../sql/statements.ts'
-import { twoPrimariesError } from './errors.ts'
+import { type DatabaseError, twoPrimariesError } from './errors.ts'
 import { choosePrimary, type PrimaryState } from './primary-ranking.ts'
+import { UndecidedPrimaries } from './undecided-primaries.ts'
 
 /**
  * When several servers accept writes, the old primary may have to pass a test write, to prove that its standby still
@@ -9,11 +11,8 @@ import { choosePrimary, type PrimaryState } from './primary-ranking.ts'
  */
 const confirmationTimeoutMs = 1500
 
-/**
- * The URLs of the primaries that this process is waiting to tell apart. If one of them refuses a connection, the wait
- * goes on, because a leader may still be taking orders there.
- */
-const undecidedServers = new Set<string>()
+/** Shared by all sessions of this process, so that none of them moves to a primary while the others wait. */
+const undecided = new UndecidedPrimaries(systemClock)
 
 /** The part of `PostgresSession` that the choice needs. */
 interface Session {
@@ -30,20 +29,20 @@ interface Session {
  */
 export async function pickSession<S extends Session>(
   connections: readonly { server: string; session: S }[],
-  refusingServers: readonly string[],
+  errorsByServer: ReadonlyMap<string, DatabaseError | null>,
 ): Promise<S> {
   const sessions = connections.map(({ session }) => session)
   let picked: S | undefined
   try {
-    if (refusingServers.some(server => undecidedServers.has(server))) throw twoPrimariesError
+    if (undecided.mustKeepWaiting(errorsByServer)) throw twoPrimariesError
 
     picked = sessions.length === 1 ? sessions[0] : await comparePrimaries(sessions)
     if (picked === undefined) {
-      for (const { server } of connections) undecidedServers.add(server)
+      for (const { server } of connections) undecided.add(server)
       throw twoPrimariesError
     }
 
-    undecidedServers.clear()
+    undecided.clear()
     return picked
   } finally {
     for (const session of sessions) {

@@ -32,7 +32,7 @@ export interface PrimaryState {
 }
 
 export type PrimaryChoice<Primary> =
-  /** Use this server, as if it had this timeline. */
+  /** Use this server. `timeline` replaces its own, so that the other servers count as outdated from now on. */
   | { readonly kind: 'use'; readonly primary: Primary; readonly timeline: number }
   /** Wait for a test write on this server, and choose again. */
   | { readonly kind: 'test'; readonly primary: Primary }
@@ -73,10 +73,10 @@ function compareNewestFirst(a: PrimaryState, b: PrimaryState): number {
 function mayBeSynchronousStandby(promoted: PrimaryState, old: PrimaryState): boolean {
   if (promoted.timeline <= old.timeline) return false
 
-  // A stalled primary can collect any number of unconfirmed claims. Only an entry of the claimed term proves that a
-  // claim was confirmed.
+  // Only a confirmed claim counts, because a stalled primary can collect any number of unconfirmed ones. An entry of
+  // the claimed term proves that it was confirmed.
   const claims = Number(old.term > promoted.claimedTerm)
-  // Counting up to two missing batches is enough.
+  // This counts at most two missing batches, which is already more than the limit.
   const batches = Number(old.index > promoted.index) + Number(old.indexBeforeLastBatch > promoted.index)
   const heartbeats = Math.max(0, old.heartbeatCount - promoted.heartbeatCount)
   return claims + batches + heartbeats + Number(old.hasPendingWrite) <= 1

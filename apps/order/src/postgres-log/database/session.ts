@@ -122,9 +122,7 @@ export class PostgresSession {
     const errors = results.map(result => (result.status === 'rejected' ? result.reason : null))
     if (connections.length === 0) throw combineConnectionErrors(servers, errors)
 
-    // An error from PostgreSQL itself, such as "too many connections", shows that the server is still running.
-    const refusingServers = servers.filter((_, index) => errors[index] instanceof pg.DatabaseError)
-    return pickSession(connections, refusingServers)
+    return pickSession(connections, new Map(servers.map((server, index) => [server, errors[index]])))
   }
 
   static async #connect(url: string, applicationName: string, hurry: Promise<void>): Promise<PostgresSession> {

@@ -86,7 +86,7 @@ ON CONFLICT (name) DO UPDATE SET (price, quantity, on_sale, title, per_customer)
 /**
  * SQL that is true if `bazaar_stock` has a garbled SKU. In a SKU such as `DVD\udemy`, releases up to 1.7 replace "demy"
  * with the letters "fffd", which splits the product's stock between two rows. They also do so during an upgrade and
- * after a rollback. The view `stock` then reads the whole log, until a replica starts and clears the table.
+ * after a rollback. The view `stock` ignores a garbled table, and the next replica that starts clears it.
  */
 const isStockGarbled = String.raw`EXISTS (SELECT FROM bazaar_stock WHERE strpos(name, '\ufffd') > 0)`
 

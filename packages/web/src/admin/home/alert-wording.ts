@@ -285,7 +285,7 @@ function describeOutage({ cause, subject, detail }: Alert): AlertWording {
 
   return {
     icon: 'system',
-    isUrgent: !isSelling,
+    isUrgent: !isSelling || detail !== undefined,
     title: subject === undefined ? t('The shop can’t take orders') : t('Replica {name} is down', { name: subject }),
     text: detail ? `${text} · ${detail}` : text,
     action: toSettings(t('View system'), 'system'),

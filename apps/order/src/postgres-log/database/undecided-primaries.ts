@@ -1,0 +1,46 @@
+import type { Clock } from '@bazaar/contract'
+import pg from 'pg'
+import { type DatabaseError, readOnlyDatabaseError, standbyServerError } from './errors.ts'
+
+/** A primary that doesn't respond for this long counts as stopped, since its computer may have been switched off. */
+const maxSilenceMs = 10_000
+
+/** The codes of errors which show that nothing listens at a server's address, or that it accepts no writes. */
+const stoppedCodes = ['ECONNREFUSED', 'ENOENT', standbyServerError.code, readOnlyDatabaseError.code]
+
+/**
+ * The primaries that can't be told apart, while the shop waits for one of them to stop. One failed connection doesn't
+ * prove that a server has stopped, and a leader may still be taking orders there.
+ */
+export class UndecidedPrimaries {
+  readonly #clock: Pick<Clock, 'now'>
+  /** When each server, by its URL, last responded. */
+  readonly #respondedAtMs = new Map<string, number>()
+
+  constructor(clock: Pick<Clock, 'now'>) {
+    this.#clock = clock
+  }
+
+  add(server: string): void {
+    this.#respondedAtMs.set(server, this.#clock.now())
+  }
+
+  clear(): void {
+    this.#respondedAtMs.clear()
+  }
+
+  /** Notes the result of an attempt to connect, and returns whether a primary that failed may still be running. */
+  mustKeepWaiting(errorsByServer: ReadonlyMap<string, DatabaseError | null>): boolean {
+    for (const [server, respondedAtMs] of this.#respondedAtMs) {
+      const error = errorsByServer.get(server)
+
+      // An error from PostgreSQL itself, such as "too many connections", is a response too.
+      const hasResponded = error === null || error instanceof pg.DatabaseError
+      const hasStopped = stoppedCodes.includes(error?.code) || this.#clock.now() - respondedAtMs >= maxSilenceMs
+      if (hasResponded) this.add(server)
+      else if (hasStopped) this.#respondedAtMs.delete(server)
+    }
+
+    return [...errorsByServer].some(([server, error]) => error !== null && this.#respondedAtMs.has(server))
+  }
+}
