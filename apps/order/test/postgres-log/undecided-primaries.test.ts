@@ -30,3 +30,12 @@ t.test('a silent primary counts as stopped ten seconds after its last response',
   t.equal(waits(69, { old: timeout }), true)
   t.equal(waits(70, { old: timeout }), false)
 })
+
+t.test("the time in which no server can be reached doesn't count as one server's silence", async t => {
+  let nowMs = 0
+  const undecided = new UndecidedPrimaries({ now: () => nowMs })
+  undecided.add('old')
+  nowMs = 60_000
+  undecided.forgetSilence()
+  t.equal(undecided.mustKeepWaiting(new Map([['old', timeout]])), true)
+})

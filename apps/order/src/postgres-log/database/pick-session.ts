@@ -12,7 +12,7 @@ import { UndecidedPrimaries } from './undecided-primaries.ts'
 const confirmationTimeoutMs = 1500
 
 /** Shared by all sessions of this process, so that none of them moves to a primary while the others wait. */
-const undecided = new UndecidedPrimaries(systemClock)
+export const undecidedPrimaries = new UndecidedPrimaries(systemClock)
 
 /** The part of `PostgresSession` that the choice needs. */
 interface Session {
@@ -34,15 +34,15 @@ export async function pickSession<S extends Session>(
   const sessions = connections.map(({ session }) => session)
   let picked: S | undefined
   try {
-    if (undecided.mustKeepWaiting(errorsByServer)) throw twoPrimariesError
+    if (undecidedPrimaries.mustKeepWaiting(errorsByServer)) throw twoPrimariesError
 
     picked = sessions.length === 1 ? sessions[0] : await comparePrimaries(sessions)
     if (picked === undefined) {
-      for (const { server } of connections) undecided.add(server)
+      for (const { server } of connections) undecidedPrimaries.add(server)
       throw twoPrimariesError
     }
 
-    undecided.clear()
+    undecidedPrimaries.clear()
     return picked
   } finally {
     for (const session of sessions) {

@@ -9,7 +9,7 @@ import {
   readOnlyDatabaseError,
   standbyServerError,
 } from './errors.ts'
-import { pickSession } from './pick-session.ts'
+import { pickSession, undecidedPrimaries } from './pick-session.ts'
 
 /** The default timeout for a query. */
 const defaultQueryTimeoutMs = 10_000
@@ -120,7 +120,10 @@ export class PostgresSession {
 
     const connections = results.filter(result => result.status === 'fulfilled').map(result => result.value)
     const errors = results.map(result => (result.status === 'rejected' ? result.reason : null))
-    if (connections.length === 0) throw combineConnectionErrors(servers, errors)
+    if (connections.length === 0) {
+      undecidedPrimaries.forgetSilence()
+      throw combineConnectionErrors(servers, errors)
+    }
 
     return pickSession(connections, new Map(servers.map((server, index) => [server, errors[index]])))
   }

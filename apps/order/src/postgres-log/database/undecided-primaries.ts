@@ -25,6 +25,11 @@ export class UndecidedPrimaries {
     this.#respondedAtMs.set(server, this.#clock.now())
   }
 
+  /** Call this if no server could be reached. The fault may then be in this process's own network. */
+  forgetSilence(): void {
+    for (const server of this.#respondedAtMs.keys()) this.add(server)
+  }
+
   clear(): void {
     this.#respondedAtMs.clear()
   }
