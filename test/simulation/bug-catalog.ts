@@ -1,8 +1,15 @@
-import type { Command, LogEntry, LoggedOrder, OrderChange } from '@bazaar/contract'
+import type { Command, LogEntry, LoggedOrder } from '@bazaar/contract'
 import type { Message } from '@bazaar/raft'
 import { type PendingFetch, ProductCache } from '../../apps/frontend/src/products/cache.ts'
-import type { Decision, LogFormatPolicy } from '../../apps/order/src/domain/commands/batch.ts'
+import {
+  Batch,
+  type Decision,
+  type LogFormatPolicy,
+  noUpgradePolicy,
+} from '../../apps/order/src/domain/commands/batch.ts'
 import { CommandProcessor, type InternalCommand } from '../../apps/order/src/domain/commands/command-processor.ts'
+import { changeOrder, type OrderRules, orderRules } from '../../apps/order/src/domain/commands/order-rules.ts'
+import { expireOrder } from '../../apps/order/src/domain/commands/reservations.ts'
 import { StockHistoryReader } from '../../apps/order/src/domain/queries/stock-history-reader.ts'
 import type { Ledger } from '../../apps/order/src/domain/state/ledger.ts'
 import type { StoredProduct } from '../../apps/order/src/domain/state/stock-table.ts'
@@ -53,23 +60,20 @@ export const injectedBugs: Readonly<Record<string, InjectedBug>> = {
   },
   'the end of a hold overtakes its payment': {
     seed: 26,
-    CommandProcessor: class extends CommandProcessor {
+    CommandProcessor: withRules({
       /** Expires an order that has been paid since its expiry was requested. */
-      protected override computeTransition(order: LoggedOrder, change: OrderChange | null) {
-        const isOvertaken = change === null && order.state === 'placed'
-        return super.computeTransition(isOvertaken ? { ...order, state: 'held' } : order, change)
-      }
-    },
+      expireOrder: (order, now) => expireOrder(order.state === 'placed' ? { ...order, state: 'held' } : order, now),
+    }),
   },
   'a late payment takes the stock twice': {
     seed: 3,
-    CommandProcessor: class extends CommandProcessor {
-      protected override computeTransition(order: LoggedOrder, change: OrderChange | null) {
-        const transition = super.computeTransition(order, change)
+    CommandProcessor: withRules({
+      changeOrder(order, change, context) {
+        const transition = changeOrder(order, change, context)
         if (order.state !== 'expired' || transition === null) return transition
         return { ...transition, lines: transition.lines.map(line => ({ ...line, stock: 2 * line.stock })) }
-      }
-    },
+      },
+    }),
   },
   'half a basket': {
     seed: 2,
@@ -87,10 +91,10 @@ export const injectedBugs: Readonly<Record<string, InjectedBug>> = {
   },
   'a return is counted twice': {
     seed: 21,
-    CommandProcessor: class extends CommandProcessor {
+    CommandProcessor: withRules({
       /** Mistakes the total number of returned units for the number returned now. */
-      protected override computeTransition(order: LoggedOrder, change: OrderChange | null) {
-        if (change?.lines?.[0]?.returned === undefined) return super.computeTransition(order, change)
+      changeOrder(order, change, context) {
+        if (change.lines?.[0]?.returned === undefined) return changeOrder(order, change, context)
 
         const alreadyReturned = new Map(order.lines.map(({ name, returned }) => [name, returned]))
         const lines = change.lines.map(({ name, returned = 0 }) => ({
@@ -98,9 +102,9 @@ export const injectedBugs: Readonly<Record<string, InjectedBug>> = {
           returned: returned + (alreadyReturned.get(name) ?? 0),
         }))
 
-        return super.computeTransition(order, { ...change, lines })
-      }
-    },
+        return changeOrder(order, { ...change, lines }, context)
+      },
+    }),
   },
   'a conditional change is judged on old state': {
     seed: 49,
@@ -113,10 +117,13 @@ export const injectedBugs: Readonly<Record<string, InjectedBug>> = {
       }
 
       /** Checks the condition against the order as it was before this batch. */
-      protected override computeTransition(order: LoggedOrder, change: OrderChange | null) {
-        const { ifState, ...unconditional } = change ?? {}
-        const isMet = ifState !== undefined && this.#ledger.readOrder(order.number)?.state === ifState
-        return super.computeTransition(order, isMet ? unconditional : change)
+      protected override readonly rules: OrderRules = {
+        ...orderRules,
+        changeOrder: (order, change, context) => {
+          const { ifState, ...unconditional } = change
+          const isMet = ifState !== undefined && this.#ledger.readOrder(order.number)?.state === ifState
+          return changeOrder(order, isMet ? unconditional : change, context)
+        },
       }
     },
   },
@@ -135,15 +142,15 @@ export const injectedBugs: Readonly<Record<string, InjectedBug>> = {
   },
   'a basket loses units while it changes': {
     seed: 72,
-    CommandProcessor: class extends CommandProcessor {
+    CommandProcessor: withRules({
       /** Forgets the lines that are removed from the cart entirely. */
-      protected override computeTransition(order: LoggedOrder, change: OrderChange | null) {
-        const transition = super.computeTransition(order, change)
+      changeOrder(order, change, context) {
+        const transition = changeOrder(order, change, context)
         return transition === null
           ? null
           : { ...transition, lines: transition.lines.filter(({ quantity }) => quantity > 0) }
-      }
-    },
+      },
+    }),
   },
   'a history that misses an expiry': {
     seed: 1,
@@ -192,7 +199,9 @@ export const injectedBugs: Readonly<Record<string, InjectedBug>> = {
         const record = command.type === 'change' ? this.#ledger.readOrder(command.number) : null
         const isNew = 'key' in command && this.#ledger.findEntryByKey(command.key) === null
         if (command.type !== 'change' || record === null || !isNew) return super.process(command)
-        if (this.computeTransition(record, command.change) !== null) return super.process(command)
+
+        const context = new Batch(this.#ledger, 0, noUpgradePolicy)
+        if (changeOrder(record, command.change, context) !== null) return super.process(command)
 
         return { type: 'confirm', result: { index: this.#ledger.appliedIndex, record } }
       }
@@ -212,13 +221,13 @@ export const injectedBugs: Readonly<Record<string, InjectedBug>> = {
   },
   'a refund falls with an older message': {
     seed: 146,
-    CommandProcessor: class extends CommandProcessor {
-      protected override computeTransition(order: LoggedOrder, change: OrderChange | null) {
-        if (change?.refunded === undefined) return super.computeTransition(order, change)
+    CommandProcessor: withRules({
+      changeOrder(order, change, context) {
+        if (change.refunded === undefined) return changeOrder(order, change, context)
         const { refunded: _, ...withoutRefund } = order
-        return super.computeTransition(withoutRefund, change)
-      }
-    },
+        return changeOrder(withoutRefund, change, context)
+      },
+    }),
   },
   'a packed order stays on the shelf': {
     seed: 5,
@@ -232,24 +241,24 @@ export const injectedBugs: Readonly<Record<string, InjectedBug>> = {
   },
   'the discount of other lines stays': {
     seed: 322,
-    CommandProcessor: class extends CommandProcessor {
-      protected override computeTransition(order: LoggedOrder, change: OrderChange | null) {
-        const transition = super.computeTransition(order, change)
-        if (transition === null || change?.lines === undefined || order.extras === undefined) return transition
+    CommandProcessor: withRules({
+      changeOrder(order, change, context) {
+        const transition = changeOrder(order, change, context)
+        if (transition === null || change.lines === undefined || order.extras === undefined) return transition
         return { ...transition, extras: order.extras }
-      }
-    },
+      },
+    }),
   },
   'half a payment': {
     seed: 3,
-    CommandProcessor: class extends CommandProcessor {
+    CommandProcessor: withRules({
       /** Drops the changes that were sent along with the payment. */
-      protected override computeTransition(order: LoggedOrder, change: OrderChange | null) {
-        if (change?.state !== 'placed') return super.computeTransition(order, change)
+      changeOrder(order, change, context) {
+        if (change.state !== 'placed') return changeOrder(order, change, context)
         const { lines: _, extras: __, ...rest } = change
-        return super.computeTransition(order, rest)
-      }
-    },
+        return changeOrder(order, rest, context)
+      },
+    }),
   },
   'a new leader forgets the holds': {
     seed: 10,
@@ -290,6 +299,13 @@ export const injectedBugs: Readonly<Record<string, InjectedBug>> = {
       },
     },
   },
+}
+
+/** Returns a command processor with some of its order rules replaced. */
+function withRules(overrides: Partial<OrderRules>): typeof CommandProcessor {
+  return class extends CommandProcessor {
+    protected override readonly rules: OrderRules = { ...orderRules, ...overrides }
+  }
 }
 
 /** Returns a proxy of the object with some of its methods or callbacks replaced. */
