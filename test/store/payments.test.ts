@@ -225,6 +225,10 @@ t.test('a rejected "mark as paid" leaves the checkout open, and a payment at Str
 
   const rejected = await store.request('PATCH', `/orders/${number}`, { state: 'placed', ifState: 'expired' })
   t.equal(rejected.error.reason, 'WRONG_STATE')
+
+  const lines = (await store.getOrder(number)).lines.map(({ name }) => ({ name, returned: 0 }))
+  const withReturn = await store.request('PATCH', `/orders/${number}`, { state: 'placed', lines })
+  t.equal(withReturn.error.reason, 'INVALID')
   t.equal(stripe.get(page).status, 'open')
 
   stripe.pay(page)

@@ -5,7 +5,7 @@ import { type ChangeContext, type OrderTransition, wrongStateError } from './ord
 import { payOrder } from './paying.ts'
 import { refund, waive } from './refunds.ts'
 import { expireOrder, reserve } from './reservations.ts'
-import { recordReturns } from './returns.ts'
+import { assertOnlyReturns, recordReturns } from './returns.ts'
 import { setPacked, setTracking } from './shipping.ts'
 
 /** The two things that can happen to an existing order. Both are pure functions. */
@@ -45,6 +45,10 @@ function dispatchChange(order: LoggedOrder, change: OrderChange, context: Change
     const edit = { lines: quantities, extras: change.extras, data: change.data }
     return change.state === 'placed' ? payOrder(order, edit, context) : editOrder(order, edit, context)
   }
-  if (hasOnlyReturns) return recordReturns(order, returns, restock)
+  if (hasOnlyReturns) {
+    const transition = recordReturns(order, returns, restock)
+    assertOnlyReturns(order, change)
+    return transition
+  }
   throw new BazaarError('INVALID', 'lines must all have quantity, or all have returned')
 }
