@@ -46,7 +46,7 @@ function summarize(result: CommandResult): string {
   return product === undefined ? 'done' : `${product.quantity} left`
 }
 
-async function createShop(stock: Readonly<Record<string, number>>, format?: 1 | 2 | 3) {
+async function createShop(stock: Readonly<Record<string, number>>, format?: 1 | 2 | 3 | 4) {
   const shop = await createTestShop(stock, format)
   const { ledger, execute } = shop
   const run = async (...commands: Parameters<typeof execute>) => (await execute(...commands)).map(summarize)
@@ -591,4 +591,15 @@ t.test("an order's result has the product if any one of its optional public fiel
     t.strictSame(await sellAfterUpdate({ [field]: value }), [product], field)
   }
   t.equal(await sellAfterUpdate({ sku: 'T-1' }), undefined, 'a staff-only field is no reason to send the product')
+})
+
+t.test('a change with an expected price can be repeated after the product has a new price', async t => {
+  const { run, getStock } = await createShop({ Tux: 9 }, 4)
+  const tux = { name: 'Tux', price: testPrice }
+  const edit = (key: string) => change(key, 1, { state: 'placed', lines: [{ ...tux, quantity: 3 }] })
+  const returnOne = (key: string) => change(key, 1, { lines: [{ ...tux, returned: 1 }] })
+  await run(cart('a', ['2 Tux'], 60), edit('b'), returnOne('c'), { type: 'put', key: 'price', name: 'Tux', price: 30 })
+
+  t.strictSame(await run(edit('b'), returnOne('c'), edit('d'), returnOne('e')), Array(4).fill('1 placed Tux'))
+  t.strictSame(getStock(), { Tux: 7 })
 })

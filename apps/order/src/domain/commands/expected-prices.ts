@@ -5,10 +5,11 @@ import { priceChangedError } from '../state/errors.ts'
 export function assertExpectedPrices(
   lines: readonly Pick<OrderLine, 'name' | 'price'>[],
   expectedPrices: readonly (number | undefined)[],
+  orderNumber?: number,
 ): void {
   const repricedLines = lines.filter(({ price }, index) => {
     const expectedPrice = expectedPrices[index]
     return expectedPrice !== undefined && !isSameAmount(expectedPrice, price)
   })
-  if (repricedLines.length > 0) throw priceChangedError(repricedLines)
+  if (repricedLines.length > 0) throw priceChangedError(repricedLines, orderNumber)
 }

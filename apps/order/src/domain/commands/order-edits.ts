@@ -46,7 +46,7 @@ export function applyEdit(order: LoggedOrder, edit: OrderEdit, action: EditActio
 
   const lines = editedLines ?? order.lines
   const expectedPrices = lines.map(line => requestedLines.find(({ name }) => name === line.name)?.price)
-  if (isChanged || action === 'editAndPay') assertExpectedPrices(lines, expectedPrices)
+  assertExpectedPrices(lines, expectedPrices, order.number)
 
   return { isChanged, lines, fields: { ...(extras && { extras }), ...(edit.data && { data }) } }
 }

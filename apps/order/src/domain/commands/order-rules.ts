@@ -37,7 +37,7 @@ function dispatchChange(order: LoggedOrder, change: OrderChange, context: Change
   if (change.tracking !== undefined) return setTracking(order, change.tracking)
 
   const quantities = lines.flatMap(({ quantity, ...line }) => (quantity === undefined ? [] : { ...line, quantity }))
-  const returns = lines.flatMap(({ name, returned }) => (returned === undefined ? [] : { name, returned }))
+  const returns = lines.flatMap(({ returned, ...line }) => (returned === undefined ? [] : { ...line, returned }))
   const hasOnlyQuantities = quantities.length === lines.length && returns.length === 0
   const hasOnlyReturns = returns.length === lines.length && quantities.length === 0
 

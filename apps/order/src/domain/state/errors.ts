@@ -23,11 +23,22 @@ export function insufficientStockError(
   return new BazaarError('OUT_OF_STOCK', message, undefined, { ...error.details, held })
 }
 
-/** The error for prices that have changed since the customer saw them. `lines` has the current prices. */
-export function priceChangedError(lines: readonly { name: string; price: number }[]): BazaarError {
-  const message = lines.map(({ name, price }) => `${name} now costs ${price}`).join('; ')
+/**
+ * The error for prices that the client didn't expect. `lines` has the current prices or, with `orderNumber`, those of
+ * an existing order.
+ */
+export function priceChangedError(
+  lines: readonly { name: string; price: number }[],
+  orderNumber?: number,
+): BazaarError {
   const prices = lines.map(({ name, price }) => ({ name, price }))
-  return new BazaarError('PRICE_CHANGED', `${message}: nothing was ordered`, undefined, { prices })
+  const listPrices = (verb: string) => prices.map(({ name, price }) => `${name} ${verb} ${price}`).join('; ')
+  const message =
+    orderNumber === undefined
+      ? `${listPrices('now costs')}: nothing was ordered`
+      : `${listPrices('costs')} in order ${orderNumber}: nothing was changed`
+
+  return new BazaarError('PRICE_CHANGED', message, undefined, { prices })
 }
 
 export function orderChangedError(number: number): BazaarError {
