@@ -36,6 +36,8 @@ const change = (key: string, number: number, change: (Command & { type: 'change'
 
 const pay = (key: string, number: number): Command => change(key, number, { state: 'placed' })
 
+const rename = (name: string, title: string): Command => ({ type: 'put', key: name + title, name, title })
+
 /** Summarizes a result in one line. */
 function summarize(result: CommandResult): string {
   if (result.error !== undefined) return result.error.reason
@@ -523,7 +525,6 @@ t.test("an inactive product's title still works in a retry and in an edit of its
 
 t.test("an edit matches a SKU, then the order's own titles, and then the catalog's", async t => {
   const { run } = await createShop({ Old: 9, New: 9, Tux: 9, Fox: 9 }, 3)
-  const rename = (name: string, title: string): Command => ({ type: 'put', key: name + title, name, title })
   const edit = (number: number, name: string, quantity: number) =>
     run({ type: 'change', key: `${number} ${name} ${quantity}`, number, change: { lines: [{ name, quantity }] } })
 
@@ -602,4 +603,32 @@ t.test('a change with an expected price can be repeated after the product has a 
 
   t.strictSame(await run(edit('b'), returnOne('c'), edit('d'), returnOne('e')), Array(4).fill('1 placed Tux'))
   t.strictSame(getStock(), { Tux: 7 })
+})
+
+t.test("a retry may use the ordered product's title from then or now, but no other", async t => {
+  const { run } = await createShop({ Tux: 9, Fox: 9, Kite: 9 }, 3)
+  const send = (title: string) => run(buy('a', 1, title), cart('b', ['1 Kite', `2 ${title}`]))
+  const orders = ['1 bought', '2 placed Kite Tux']
+
+  await run(rename('Tux', 'Penguin'), rename('Fox', 'Vixen'))
+  await send('Penguin')
+  await run(rename('Tux', 'Bird'), rename('Tux', 'Emperor'))
+
+  for (const title of ['Tux', 'Penguin', ' Penguin', 'Emperor']) t.strictSame(await send(title), orders, title)
+  for (const title of ['Fox', 'Vixen', 'Bird', 'Nothing']) {
+    t.strictSame(await send(title), ['KEY_REUSED', 'KEY_REUSED'], title)
+  }
+
+  await run(rename('Tux', 'Fox'), { type: 'put', key: 'new', name: 'Penguin', price: 5 })
+  t.strictSame(await send('Fox'), ['KEY_REUSED', 'KEY_REUSED'], 'a SKU comes before a title')
+  t.strictSame(await send('Penguin'), orders, 'unless the SKU is newer than the order')
+})
+
+t.test("a product can't be ordered by a title that it lost earlier in the same batch", async t => {
+  const { run } = await createShop({ Tux: 9 }, 3)
+  await run(rename('Tux', 'Penguin'))
+
+  const [early, late] = [buy('a', 1, 'Penguin'), buy('b', 1, 'Penguin')]
+  const results = await run(early, rename('Tux', 'Emperor'), early, late)
+  t.strictSame(results, ['1 bought', '8 left', '1 bought', 'PRODUCT_NOT_FOUND'])
 })
