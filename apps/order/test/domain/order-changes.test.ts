@@ -557,3 +557,16 @@ t.test('a batch counts purchase limits as if its commands had been committed one
   const results = await lifted.execute(limit('off', null), order('a', 2), limit('on again', 2), order('b', 1))
   t.hasStrict(results[3], { error: { reason: 'CUSTOMER_LIMIT' } }, 'an order counts while the limit is lifted')
 })
+
+t.test('a late payment without a customer gets CUSTOMER_LIMIT if its product has gained a limit', async t => {
+  const { order, change, clock, execute, getStock } = await createShop({ Ticket: 9 })
+  await order(tickets(1), { hold: 60 })
+  await order(tickets(2), { hold: 900 })
+  await clock.advance(60 * second)
+  await execute({ type: 'put', key: 'limit', name: 'Ticket', perCustomer: 4 }, { type: 'expire', number: 1 })
+
+  t.hasStrict(await change(1, { state: 'placed' }), rejection('CUSTOMER_LIMIT', { code: 409, name: 'Ticket', left: 0 }))
+  t.hasStrict(await change(1, { hold: 60 }), rejection('INVALID'), 'a renewal has no payment to refund')
+  t.hasStrict(await change(2, { state: 'placed' }), { record: { state: 'placed' } }, 'a payment in time succeeds')
+  t.strictSame(getStock(), { Ticket: 7 })
+})

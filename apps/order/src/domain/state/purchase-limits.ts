@@ -1,4 +1,4 @@
-import { BazaarError, type OrderLogEvent } from '@bazaar/contract'
+import { BazaarError, type OrderLogEvent, type OrderState } from '@bazaar/contract'
 import { customerRequiredError } from './errors.ts'
 
 interface Limit {
@@ -46,16 +46,24 @@ export class PurchaseLimits {
 
   /**
    * @throws BazaarError CUSTOMER_LIMIT if the customer would have too many units; INVALID if the order names no
-   * customer
+   * customer, except for a late payment
    */
-  assertWithinLimits({ customer, lines }: OrderLogEvent): void {
+  assertWithinLimits({ customer, lines, state }: OrderLogEvent, previousState?: OrderState): void {
+    const isLatePayment = previousState === 'expired' && state === 'placed'
+
     for (const { name, stock } of lines) {
       const takesUnits = stock < 0
       if (!takesUnits) continue
 
       const limit = this.getLimit(name)
       if (limit === null) continue
-      if (customer === undefined) throw customerRequiredError(name, limit)
+      if (customer === undefined) {
+        if (!isLatePayment) throw customerRequiredError(name, limit)
+
+        // The client has taken the money, and can't add a customer to the order. A conflict tells it to refund.
+        const message = `${name} is now limited to ${limit} per customer, and this expired order has no customer`
+        throw new BazaarError('CUSTOMER_LIMIT', message, undefined, { name, left: 0 })
+      }
 
       const currentUnits = this.getCustomerUnits(name, customer)
       const requestedUnits = -stock
