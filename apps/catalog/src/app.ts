@@ -3,6 +3,7 @@ import {
   CatalogChangedQuery,
   CatalogListQuery,
   type CatalogStatus,
+  createUnknownProductError,
   lookupEndpoint,
   ProductLookup,
   parseCatalogListQuery,
@@ -48,9 +49,17 @@ const validateLookup = createValidator(ProductLookup, 'the lookup')
 
 /** The routes through which frontends read products: `/lookups` for one, and `/products` for many. */
 function registerLookupRoutes(app: Service, catalog: Catalog): void {
-  const endpoints = [{ kind: lookupEndpoint, execute: async (body: unknown) => catalog.lookup(validateLookup(body)) }]
+  const lookUp = async (body: unknown) => catalog.lookup(validateLookup(body))
+  const endpoints = [{ kind: lookupEndpoint, execute: lookUp }]
   const server = new CallServer(app.server, endpoints, error => app.log.error(error))
   app.addHook('preClose', async () => server.stop())
+
+  // `/lookups` needs an upgraded connection, so this route offers the same lookup to someone with curl.
+  app.get<{ Params: { name: string } }>('/products/:name', async ({ params: { name } }) => {
+    const result = await lookUp({ name, index: 0 })
+    if (result.data === null) throw createUnknownProductError(name)
+    return result
+  })
 
   app.get('/products', { schema: { querystring: CatalogListQuery } }, async (request, reply) => {
     const { limit, ...options } = parseCatalogListQuery(request.query)

@@ -1,5 +1,5 @@
 import { newestFormat } from '@bazaar/client'
-import { type Command, minClockJumpMs, remoteLeaderName } from '@bazaar/contract'
+import { BazaarError, type Command, minClockJumpMs, remoteLeaderName } from '@bazaar/contract'
 import t, { type Test } from 'tap'
 import { ManualClock } from '../../../packages/contract/test/manual-clock.ts'
 import { assertShape } from '../../../test/support/assert-shape.ts'
@@ -260,4 +260,17 @@ t.test('a clock that is set back causes a warning until it is near the newest or
 
   await clock.advance(1)
   t.strictSame([getStatus().datedUntil, getStatus().clockWarning, clockMonitor.jumpCount], [undefined, undefined, 1])
+})
+
+t.test('an order can be read with plain HTTP, but only from the leader', async t => {
+  const replica = await createBusyLeader(t)
+  const app = serve(t, replica)
+  const read = async (number: string) => (await app.inject(`/orders/${number}`)).json()
+
+  assertShape(t, (await read('3')).data, { number: 3, state: 'held', lines: [{ name: 'Tux', quantity: 7 }] })
+  t.hasStrict((await read('4')).error, { code: 404, reason: 'ORDER_NOT_FOUND' })
+  for (const text of ['0', '1e0', 'one']) t.hasStrict((await read(text)).error, { code: 400, reason: 'INVALID' })
+
+  replica.log.readBarrier = () => Promise.reject(new BazaarError('NOT_LEADER', 'order-1 is not the leader', 'order-2'))
+  t.hasStrict((await read('3')).error, { reason: 'NOT_LEADER', leader: 'order-2' })
 })

@@ -79,6 +79,7 @@ const expectedResults: [pattern: RegExp, exitCode: number, output: RegExp][] = [
   [/^curl -N --max-time /, curlTimeoutExitCode, /^event: product$/m],
   [/^curl .*8080\/orders\?/, 0, /^\{"data":\[\{"number":\d/],
   [/^curl .*8080\/orders/, 0, /^\{"data":\{"number":\d/],
+  [/^curl .*order-1\.sock/, 0, /^\{"data":\{.*"number":1\b|"leader":"order-[23]"/],
   [/^curl .*3000\/orders/, 0, /"placed"/],
   [/^curl (?!.*4000000000000002)/, 0, /^(?!.*"error")./s],
 ]

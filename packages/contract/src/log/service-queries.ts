@@ -77,6 +77,11 @@ export const ReplicaLogQuery = Type.Object({
   whileLeader: Type.Optional(Type.String()),
 })
 
+/** The path of a replica's `GET /orders/:number`. */
+export const ReplicaOrderParams = Type.Object({
+  number: Type.String({ pattern: '^[1-9][0-9]{0,14}$', expected: 'an order number' }),
+})
+
 /** A replica's `GET /status`. */
 export const ReplicaStatusQuery = Type.Object({ confirm: Type.Optional(Type.String()) })
 
