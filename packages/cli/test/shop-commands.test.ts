@@ -1,6 +1,6 @@
 import { mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { maxOrdersPerPage } from '@bazaar/contract'
-import { readLocalWebhooks, updateLocalWebhooks } from '@bazaar/data-directory'
+import { addToken, readLocalWebhooks, updateLocalWebhooks } from '@bazaar/data-directory'
 import t, { type Test } from 'tap'
 import { assertShape } from '../../../test/support/assert-shape.ts'
 import { waitFor } from '../../../test/support/wait.ts'
@@ -13,6 +13,7 @@ import { ordersCommand } from '../src/commands/orders.ts'
 import { killCommand, pauseCommand, performRollingRestart, resumeCommand } from '../src/commands/process-control.ts'
 import { productsCommand } from '../src/commands/products.ts'
 import { salesCommand } from '../src/commands/sales.ts'
+import { tokenCommand } from '../src/commands/token.ts'
 import { createFailure, startFakeShop } from './fake-shop.ts'
 
 const createOrder = (number: number, details: object = {}) => ({
@@ -240,6 +241,45 @@ t.test('sales --payments exports every day of the range to a private file', asyn
     ['2026-11-30 14:00:00', '2026-12-01 14:00:00', '2026-12-02 14:00:00'],
   )
   t.equal(statSync(file).mode & 0o777, 0o600)
+})
+
+t.test('sales --payments leaves a time or a mistyped date to the shop, in one request', async t => {
+  const { data, requests, run } = await startFakeShop(t, { 'GET /sales': { data: [], payments: [] } })
+
+  for (const [from, to] of [
+    ['2026-12-19T18:00Z', '2026-12-21'],
+    ['2026-12-19', '2026-12-20T06:00Z'],
+    ['31.12.2025', '2026-12-21'],
+    ['2026-02-27', '2026-02-30'],
+  ]) {
+    await run(salesCommand, '--from', from, '--to', to, '--payments', `${data}/payments.csv`)
+    t.strictSame(requests.map(decodeURIComponent), [`GET /sales?from=${from}&to=${to}&payments=true`])
+  }
+})
+
+t.test('an argument that the action would ignore is rejected', async t => {
+  const { requests, run } = await startFakeShop(t)
+
+  for (const [command, line, message] of [
+    [productsCommand, 'export - --dry-run', '--dry-run cannot be used with export'],
+    [productsCommand, 'export - --column Cost=price', '--column cannot be used with export'],
+    [productsCommand, '--low 3 --stock 0', '--stock cannot be used with --low'],
+    [hooksCommand, 'remove old --after 7', '--after cannot be used with remove'],
+    [hooksCommand, '--after 7', '--after cannot be used with list'],
+    [hooksCommand, 'list old', 'URL cannot be used with list'],
+    [tokenCommand, 'list packing', 'NAME cannot be used with list'],
+    [tokenCommand, 'remove packing --keep-old 1h', '--keep-old cannot be used with remove'],
+  ]) {
+    await t.rejects(run(command, ...line.split(' ')), { name: 'CommandLineError', message }, line)
+  }
+  t.strictSame(requests, [])
+})
+
+t.test('token list shows that a token named constructor was never used', async t => {
+  const { data, run } = await startFakeShop(t)
+  await addToken(data, 'constructor', ['read'])
+
+  t.equal((await run(tokenCommand, 'list')).at(-1), 'constructor | read | 2026-12-20 | never')
 })
 
 t.test('products --low lists the products of every page that last at most that many days', async t => {

@@ -45,8 +45,9 @@ export function tokenUsageFilePath(dataDir: string): string {
   return localFilePath(dataDir, 'tokenUsage')
 }
 
-export function readTokenUsage(dataDir: string): Promise<Record<string, string>> {
-  return readReplaceableJsonFile(tokenUsageFilePath(dataDir), {})
+export async function readTokenUsage(dataDir: string): Promise<Map<string, string>> {
+  const datesByName: Record<string, string> = await readReplaceableJsonFile(tokenUsageFilePath(dataDir), {})
+  return new Map(Object.entries(datesByName))
 }
 
 export function hashToken(token: string): string {

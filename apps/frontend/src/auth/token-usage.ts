@@ -7,19 +7,19 @@ export function createTokenUsageRecorder(
   warn: (message: string) => void,
 ): (name: string) => void {
   const path = tokenUsageFilePath(dataDirectory)
-  const lastUsedDates: Record<string, string> = {}
+  const lastUsedDates = new Map<string, string>()
 
   const save = async () => {
-    const dates = { ...(await readTokenUsage(dataDirectory)), ...lastUsedDates }
+    const dates = Object.fromEntries([...(await readTokenUsage(dataDirectory)), ...lastUsedDates])
     await writeFile(path, JSON.stringify(dates), { mode: 0o600 })
   }
   let saving = Promise.resolve()
 
   return name => {
     const today = new Date().toISOString().slice(0, 10)
-    if (lastUsedDates[name] === today) return
+    if (lastUsedDates.get(name) === today) return
 
-    lastUsedDates[name] = today
+    lastUsedDates.set(name, today)
     saving = saving.then(save).catch(error => warn(error.message))
   }
 }

@@ -224,8 +224,8 @@ t.test("a token's last use is saved beside the earlier ones", async t => {
   await writeFileAtomic(tokenUsageFilePath(dataDirectory), '{"old":"2020-01-01","packing":"2020-01-01"}')
   createTokenUsageRecorder(dataDirectory, t.fail)('packing')
 
-  await waitFor('the new date', async () => (await readTokenUsage(dataDirectory)).packing > '2020-01-01')
-  t.equal((await readTokenUsage(dataDirectory)).old, '2020-01-01')
+  await waitFor('the new date', async () => (await readTokenUsage(dataDirectory)).get('packing') > '2020-01-01')
+  t.equal((await readTokenUsage(dataDirectory)).get('old'), '2020-01-01')
 })
 
 t.test("until the records are loaded, orders need a token, and an unknown token's sessions aren't ended", async t => {

@@ -1,6 +1,6 @@
 import type { Sales } from '@bazaar/client'
 import { formatShopCommand } from '@bazaar/cluster'
-import { addDays, formatAmount, type Payment, toLocalDate } from '@bazaar/contract'
+import { addDays, dayMs, formatAmount, isDateOrTimestamp, type Payment, toLocalDate } from '@bazaar/contract'
 import { exportPaymentsCsv, exportSalesCsv, listSalesAdjustments } from '@bazaar/products'
 import {
   alignLeft,
@@ -88,16 +88,27 @@ async function resolveDate(text: string, shop: ShopConnection): Promise<string> 
   return text === 'today' ? today : addDays(today, -1)
 }
 
-/** Fetches the payments day by day, because a whole month could be too large for one response. */
-async function fetchPayments({ from, to }: DateRange, { client }: ShopConnection): Promise<Payment[]> {
+async function fetchPayments(range: DateRange, { client }: ShopConnection): Promise<Payment[]> {
   const payments: Payment[] = []
-  for (let date = from; date <= to; date = addDays(date, 1)) {
-    const query = { from: date, payments: true }
+  for (const part of splitIntoDays(range)) {
+    const query = { ...part, payments: true }
     const report = await client.getSalesReport(query)
     payments.push(...(report.payments ?? []))
   }
 
   return payments
+}
+
+/**
+ * Splits a range of dates, because a month's payments could be too large for one response. A range with a time or a
+ * mistyped date stays whole, so that the shop reads or rejects it as it does for any other report.
+ */
+function splitIntoDays({ from, to }: DateRange): DateRange[] {
+  const isDate = (text: string) => isDateOrTimestamp(text) && !text.includes('T')
+  if (!isDate(from) || !isDate(to)) return [{ from, to }]
+
+  const length = (Date.parse(to) - Date.parse(from)) / dayMs + 1
+  return Array.from({ length }, (_, index) => addDays(from, index)).map(date => ({ from: date, to: date }))
 }
 
 /** Lists the totals that aren't zero, each after a comma. */

@@ -32,6 +32,7 @@ import {
   parseChoiceOption,
   parseDurationOption,
   parseListOption,
+  rejectUnusedOptions,
   stringOption,
 } from '@bazaar/terminal'
 
@@ -70,10 +71,9 @@ export const tokenCommand = defineCommand({
   },
   async run({ args }) {
     const action = parseAction(args.action, actions)
-    if (action !== 'add' && args.may !== undefined) throw new CommandLineError(`--may cannot be used with ${action}`)
-    if (action !== 'renew' && args.keepOld !== undefined) {
-      throw new CommandLineError(`--keep-old cannot be used with ${action}`)
-    }
+    if (action !== 'add') rejectUnusedOptions(action, ['may'], args)
+    if (action !== 'renew') rejectUnusedOptions(action, ['keepOld'], args)
+    if (action === 'list' && args.name !== undefined) throw new CommandLineError('NAME cannot be used with list')
 
     const dataDirectory = enterDataDirectory(args.data)
     if (action === 'list') return console.log(await formatTokenTable(dataDirectory))
@@ -166,7 +166,7 @@ async function formatTokenTable(dataDirectory: string): Promise<string> {
   const ownerRow = [ownerTokenName, 'everything', '–', '–']
   const rows = tokens.map(({ name, may, since }) => {
     const createdOn = new Date(since).toISOString().slice(0, 'YYYY-MM-DD'.length)
-    return [name, may.join(', '), createdOn, lastUsedByName[name] ?? 'never']
+    return [name, may.join(', '), createdOn, lastUsedByName.get(name) ?? 'never']
   })
 
   return formatTextTable(
