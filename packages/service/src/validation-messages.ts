@@ -30,6 +30,8 @@ export interface SchemaRule {
   type?: unknown
   /** Our own keyword: what a valid value is, as the text after "must be". */
   expected?: string
+  /** Our own keyword: what a valid key is, in an object whose keys the caller chooses. */
+  expectedKey?: string
   /** True for secrets, which error messages must not show. */
   writeOnly?: boolean
   const?: unknown
@@ -60,7 +62,11 @@ export function explainViolation(violations: readonly Violation[], label: string
   const field = instancePath === '' ? label : instancePath.slice(1).replaceAll('/', '.')
   const prefix = instancePath === '' ? '' : `${field}.`
   if (keyword === 'required') return explainMissing(prefix, violation)
-  if (keyword === 'additionalProperties') return explainUnknown(prefix, [String(params.additionalProperty)])
+  if (keyword === 'additionalProperties') {
+    const key = String(params.additionalProperty)
+    if (parentSchema.expectedKey === undefined) return explainUnknown(prefix, [key])
+    return `each key of ${field} must be ${parentSchema.expectedKey}, got ${formatValue(key)}`
+  }
 
   // A rule says what a value must look like, which doesn't help if it is only too long.
   const sizeProblem = explainExcessSize(violations, isSecret)

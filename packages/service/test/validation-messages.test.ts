@@ -84,3 +84,12 @@ t.test('a missing field is named together with up to three unknown ones', async 
 t.test("other fields aren't blamed where they're allowed", async t => {
   t.equal(explain(Type.Object({ id: Type.String() }), { other: 1 }), 'id is missing: it must be a string')
 })
+
+t.test('a data key that is too long or empty is told the rule', async t => {
+  const rule = 'each key of data must be 1–64 characters without control characters'
+  const key = 'k'.repeat(65)
+
+  t.equal(explain(OrderRequest, { ...line, data: { [key]: 'yes' } }), `${rule}, got "${key}"`)
+  t.equal(explain(OrderChange, { data: { '': null } }), `${rule}, got ""`)
+  t.equal(explain(OrderChange, { data: { ['🦊'.repeat(64)]: 'yes' } }), null)
+})

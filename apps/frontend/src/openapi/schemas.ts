@@ -4,6 +4,7 @@ export interface JsonSchema {
   title?: string
   description?: string
   expected?: string
+  expectedKey?: string
   isAmount?: boolean
   examples?: readonly unknown[]
   type?: string
@@ -33,7 +34,7 @@ const portableClasses: Readonly<Record<string, string>> = {
 /** Returns a schema as the document shows it. Each part with a `title` moves to `components`, and leaves a `$ref`. */
 export function publishSchema(source: JsonSchema, components: Record<string, JsonSchema>): JsonSchema {
   const publish = (part: JsonSchema) => publishSchema(part, components)
-  const { title, description, expected: _expected, isAmount: _isAmount, anyOf, ...schema } = source
+  const { title, description, expected: _expected, expectedKey: _key, isAmount: _isAmount, anyOf, ...schema } = source
   const { pattern, items, properties, additionalProperties } = schema
 
   if (pattern) schema.pattern = pattern.replaceAll(/\\p\{\w+\}/gi, name => portableClasses[name] ?? name)

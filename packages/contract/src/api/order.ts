@@ -70,12 +70,14 @@ export const Code = Type.String({
 })
 
 const dataKeyPattern = '^[^\\p{Cc}\\p{Cs}]{1,64}$'
+const dataKeyRule = '1–64 characters without control characters'
 const DataValue = Type.String({ pattern: '^\\P{Cs}*$', expected: 'text' })
 
 export const OrderData = Type.Record(Type.String({ pattern: dataKeyPattern }), DataValue, {
   maxProperties: maxDataTexts,
   additionalProperties: false,
   expected: `an object with at most ${maxDataTexts} strings`,
+  expectedKey: dataKeyRule,
 })
 
 export type OrderData = Record<string, string>
@@ -90,6 +92,7 @@ const DataChange = Type.Record(Type.String({ pattern: dataKeyPattern }), nullabl
   maxProperties: 2 * maxDataTexts,
   additionalProperties: false,
   expected: 'an object with a string for each field to set and null for each field to remove',
+  expectedKey: dataKeyRule,
 })
 
 /** An adjustment: an amount that isn't for a product, such as shipping, tax, or (if negative) a discount. */

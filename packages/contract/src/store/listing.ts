@@ -44,6 +44,7 @@ const ImageSources = Type.Record(Type.String({ pattern: '^[0-9a-f]{16}$' }), Ima
   maxProperties: maxListingImages + maxListingVariants,
   additionalProperties: false,
   expected: 'an object with image ids by 16 hexadecimal digits, with at most one for each image and variant',
+  expectedKey: '16 hexadecimal digits',
 })
 
 export const ListingDelivery = Type.Union([Type.Literal('ship'), Type.Literal('pickup'), Type.Literal('none')], {
