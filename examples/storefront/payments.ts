@@ -94,7 +94,7 @@ function route(method = '', url = '', body = {}): unknown {
     return method === 'POST' ? createSession(body as Parameters<typeof createSession>[0]) : [...sessions.values()]
 
   const session = sessions.get(id) ?? fail('no such session')
-  actions[action]?.(session, body)
+  if (Object.hasOwn(actions, action)) actions[action]?.(session, body)
   return session
 }
 

@@ -33,7 +33,7 @@ const reservationMinutes = 40
 const shipping = { title: 'Shipping', price: 4.9 }
 
 /** Discount codes that customers may enter, each with its percentage. */
-const discounts: Record<string, number> = { WELCOME: 10 }
+const discounts = new Map([['WELCOME', 10]])
 
 const shop = new BazaarClient(BAZAAR_URL, { token: BAZAAR_TOKEN, timeoutMs: 15_000 })
 mkdirSync(join(FOLDER, 'mails'), { recursive: true })
@@ -123,7 +123,7 @@ function enqueueCheckout<Result>(cartId: string, checkout: () => Promise<Result>
 
 /** Returns the order's adjustments: shipping, and a discount if the code is valid. */
 async function getAdjustments(lines: LineRequest[], code = ''): Promise<Adjustment[]> {
-  const percent = discounts[code]
+  const percent = discounts.get(code)
   if (percent === undefined) return [shipping]
 
   const prices = await Promise.all(lines.map(async line => (await shop.getProduct(line.name))?.price ?? 0))
