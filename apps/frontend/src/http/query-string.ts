@@ -1,4 +1,4 @@
-import { BazaarError } from '@bazaar/contract'
+import { BazaarError, takeCharacters } from '@bazaar/contract'
 import type { Service } from '@bazaar/service'
 import type { FastifyReply, FastifyRequest } from 'fastify'
 import fastifyPlugin from 'fastify-plugin'
@@ -30,7 +30,7 @@ export const queryParser = fastifyPlugin(async (app: Service) => {
       for (const name of Object.keys(query)) {
         const schema = Object.hasOwn(properties, name) ? properties[name] : undefined
         if (schema === undefined && isStrict) {
-          return done(new BazaarError('INVALID', `querystring.${name.slice(0, 80)} is not a known field`))
+          return done(new BazaarError('INVALID', `querystring.${takeCharacters(name, 80)} is not a known field`))
         }
 
         const value = query[name] as string | string[]

@@ -6,6 +6,7 @@ import {
   member,
   Name,
   normalizeTimestamp,
+  takeCharacters,
 } from '@bazaar/contract'
 import Type from 'typebox'
 
@@ -60,7 +61,7 @@ export function parseDateRangeQuery({ from, to }: DateRange): DateRange {
 
 /** Quotes the start of a client's value for an error message. */
 export function quoteExcerpt(text: string): string {
-  return JSON.stringify(text.slice(0, maxExcerptLength))
+  return JSON.stringify(takeCharacters(text, maxExcerptLength))
 }
 
 function parseDateParam(name: string, value: string): string {

@@ -12,6 +12,16 @@ export function decodeOrKeep(text: string): string {
   }
 }
 
+/** Counts code points, as the API's limits do. `length` counts most emojis and some Chinese characters twice. */
+export function countCharacters(text: string): number {
+  return [...text].length
+}
+
+/** Returns the first `count` characters. Unlike `slice`, it never splits a surrogate pair. */
+export function takeCharacters(text: string, count: number): string {
+  return text.length <= count ? text : [...text].slice(0, count).join('')
+}
+
 /** Shortens text to `maxLength` characters, including an ellipsis. Never splits a surrogate pair. */
 export function truncate(text: string, maxLength: number): string {
   const characters = [...text]

@@ -1,5 +1,6 @@
 import { getMaxPrice, maxNameLength, maxProducts, maxQuantity, namePattern } from '@bazaar/contract/api/limits'
 import { isRelativePath, normalizeProductName, unsafeCharacterPattern } from '@bazaar/contract/api/product-name'
+import { takeCharacters } from '@bazaar/contract/util/text'
 import { fieldLabels, phrase } from './phrase.ts'
 
 /** A product as it appears in the file, before validation. */
@@ -181,7 +182,8 @@ export function quoteValue(value: unknown): string {
     unsafeCharacterPattern,
     character => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
   )
-  return text.length <= maxQuotedLength ? text : `${text.slice(0, maxQuotedLength)}…`
+  const start = takeCharacters(text, maxQuotedLength)
+  return start === text ? text : `${start}…`
 }
 
 function safeStringify(value: unknown): string {

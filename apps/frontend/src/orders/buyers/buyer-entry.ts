@@ -9,6 +9,7 @@ import {
   maxBuyerFieldLength,
   maxPartialWithdrawals,
   type OrderTerms,
+  takeCharacters,
   type WithdrawnItems,
 } from '@bazaar/contract'
 
@@ -202,7 +203,7 @@ function mergeBuyer(current: Partial<Buyer>, { address, ...contact }: BuyerChang
 /** Stripe accepts text that a correction couldn't send back, and that would break a label or an email header. */
 function cleanFields<Fields extends Record<string, string | null | undefined>>(fields: Fields): Fields {
   const entries = Object.entries(fields).map(([name, value]) => {
-    const line = (value ?? '').slice(0, maxBuyerFieldLength).replaceAll(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}]+/gu, ' ')
+    const line = takeCharacters(value ?? '', maxBuyerFieldLength).replaceAll(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}]+/gu, ' ')
     return [name, line.trim() || null]
   })
 

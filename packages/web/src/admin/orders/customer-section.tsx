@@ -4,6 +4,7 @@ import { getSaleTime, isAbandonedCart, isPickup } from '@bazaar/contract/api/ord
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { ApiRequestError, catchApiError, requestWithRetry } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
+import { limitLength } from '../../shared/ui/length-limit.ts'
 import { formatLongDate, formatTimeOfDay, toShopDate } from '../state/format.ts'
 import { Button } from '../ui/button.tsx'
 import { getErrorMessages } from '../ui/error-messages.ts'
@@ -130,7 +131,7 @@ function StaffNote({ order }: { order: OrderWithBuyer }) {
       <Field label={<b>{t('Staff note')}</b>}>
         <textarea
           rows={1}
-          maxLength={maxNoteLength}
+          {...limitLength(maxNoteLength)}
           placeholder={t('Customers can’t see this')}
           value={draft ?? note}
           onInput={event => type(event.currentTarget.value)}

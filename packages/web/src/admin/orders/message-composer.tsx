@@ -5,6 +5,7 @@ import { type ApiRequestError, catchApiError, delay } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
 import type { Slots } from '../../shared/ui/components.tsx'
 import { useAction } from '../../shared/ui/hooks.ts'
+import { limitLength } from '../../shared/ui/length-limit.ts'
 import { formatInteger } from '../state/format.ts'
 import { Button } from '../ui/button.tsx'
 import { Dialog, DialogActions } from '../ui/dialog.tsx'
@@ -99,7 +100,7 @@ export function MessageComposer({ draft, label, extraEmailCount = 0, isRequired 
       <Field label={label} hint={t('For news about an order, not for newsletters or advertising.')}>
         <textarea
           rows={isExpanded ? 5 : 2}
-          maxLength={maxMessageLength}
+          {...limitLength(maxMessageLength)}
           autofocus={isRequired}
           value={input}
           onInput={event => setInput(event.currentTarget.value)}

@@ -2,6 +2,7 @@ import type { ComponentChildren, ComponentProps } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { formatInteger } from '../format.ts'
 import { t } from '../i18n.ts'
+import { limitLength } from './length-limit.ts'
 
 type ButtonProps = ComponentProps<'button'> & { label?: string | number }
 
@@ -15,7 +16,12 @@ export const PlainButton = ({ label, children, ...props }: ButtonProps) => (
 export type InputProps = ComponentProps<'input'> & { onValueChange?: (text: string) => void }
 
 export const Input = ({ onValueChange, ...inputProps }: InputProps) => (
-  <input autocomplete="off" onInput={event => onValueChange?.(event.currentTarget.value)} {...inputProps} />
+  <input
+    autocomplete="off"
+    onInput={event => onValueChange?.(event.currentTarget.value)}
+    {...inputProps}
+    {...(typeof inputProps.maxLength === 'number' && limitLength(inputProps.maxLength))}
+  />
 )
 
 /** Optional props that each take any renderable content. */

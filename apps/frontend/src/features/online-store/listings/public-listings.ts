@@ -1,4 +1,5 @@
 import type { ListingStock, StoreCategory } from '@bazaar/contract'
+import { takeCharacters } from '@bazaar/contract'
 import { createProductMatcher, splitSearch, toSearchText } from '@bazaar/contract/api/search-text'
 import { getPriceRange, isOutOfStock } from '@bazaar/contract/store/price-range'
 import { LRUCache } from 'lru-cache'
@@ -86,7 +87,7 @@ export class PublicListings {
   filter(categorySlug: string, search: string): readonly PublicListing[] {
     this.#soldOutLast ??= this.items.toSorted((a, b) => Number(isOutOfStock(a.stock)) - Number(isOutOfStock(b.stock)))
 
-    const words = splitSearch(search.slice(0, maxSearchLength))
+    const words = splitSearch(takeCharacters(search, maxSearchLength))
     if (categorySlug === '' && words.length === 0) return this.#soldOutLast
 
     const key = JSON.stringify([categorySlug, words])

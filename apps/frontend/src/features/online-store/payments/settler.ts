@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto'
-import { type PaymentUpdate, wasPaid } from '@bazaar/contract'
+import { type PaymentUpdate, takeCharacters, wasPaid } from '@bazaar/contract'
 import { isConflict, retryOnConflict } from '../../../tasks/retry-on-conflict.ts'
 import type { StripeGateway } from '../stripe/gateway.ts'
 import { type PaymentSnapshot, type RefundAttempt, StripeError } from '../stripe/types.ts'
@@ -255,6 +255,6 @@ async function sendRefund(stripe: StripeGateway, attempt: RefundAttempt): Promis
     return null
   } catch (error) {
     if (!(error instanceof StripeError)) throw error
-    return error.isRejection ? error.detail.slice(0, maxReasonLength) : null
+    return error.isRejection ? takeCharacters(error.detail, maxReasonLength) : null
   }
 }

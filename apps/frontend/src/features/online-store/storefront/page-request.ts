@@ -1,4 +1,4 @@
-import { type CheckoutPageKind, maxListingOptions } from '@bazaar/contract'
+import { type CheckoutPageKind, maxListingOptions, takeCharacters } from '@bazaar/contract'
 import type { FastifyRequest } from 'fastify'
 
 /** A longer search is cut off. It's the limit of a listing's category and option names, too. */
@@ -30,7 +30,7 @@ export function parseStorefrontRoute(kind: StorefrontRoute['kind'], request: Fas
     case 'category':
       return { kind, subject: slug, page: readPageNumber(request) }
     case 'search': {
-      const subject = readQueryText(request, 'q').trim().slice(0, maxSearchLength)
+      const subject = takeCharacters(readQueryText(request, 'q').trim(), maxSearchLength)
       return { kind, subject, page: readPageNumber(request) }
     }
     case 'product': {

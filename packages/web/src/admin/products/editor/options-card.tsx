@@ -1,6 +1,7 @@
 import type { Listing } from '@bazaar/contract'
 import { normalizeProductName } from '@bazaar/contract/api/product-name'
 import { maxListingLabelLength, maxListingOptions } from '@bazaar/contract/store/listing-rules'
+import { takeCharacters } from '@bazaar/contract/util/text'
 import { useState } from 'preact/hooks'
 import { t } from '../../../shared/i18n.ts'
 import { Input } from '../../../shared/ui/components.tsx'
@@ -76,7 +77,7 @@ function OptionRow(props: OptionProps) {
 
   // Only a comma before a space separates values, because German writes 0,5 l.
   const addTyped = () => {
-    const values = typed.split(/,\s+|,$/).map(text => normalizeProductName(text).slice(0, maxListingLabelLength))
+    const values = typed.split(/,\s+|,$/).map(text => takeCharacters(normalizeProductName(text), maxListingLabelLength))
     const addValue = (form: ProductForm, value: string) =>
       includesValue(['', ...(form.options[index]?.values ?? [])], value) ? form : addOptionValue(form, index, value)
 

@@ -2,6 +2,7 @@
 
 import type { Product, ProductRequest } from '@bazaar/contract'
 import { normalizeProductName } from '@bazaar/contract/api/product-name'
+import { takeCharacters } from '@bazaar/contract/util/text'
 import { parsePriceInput, parseQuantityInput, requireValidNumber } from '../../ui/number-input.ts'
 import { getDisplayedSku } from '../../ui/sku.ts'
 import { type EditableListing, getSkuTitle, type ProductForm, type VariantForm } from './product-form.ts'
@@ -18,7 +19,7 @@ export function nameNewVariants(form: ProductForm, isTaken: (name: string) => bo
   const usedNames = new Set(form.variants.flatMap(({ name, sku }) => [name, normalizeProductName(sku)]))
 
   const chooseName = (variant: VariantForm) => {
-    const title = normalizeProductName(getSkuTitle(form, variant).slice(0, maxDerivedNameLength))
+    const title = normalizeProductName(takeCharacters(getSkuTitle(form, variant), maxDerivedNameLength))
     let name = title
     for (let number = 2; isTaken(name) || usedNames.has(name); number++) name = `${title} (${number})`
 

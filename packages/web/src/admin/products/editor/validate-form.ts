@@ -7,6 +7,7 @@ import {
   maxListingVariants,
   taxCodePattern,
 } from '@bazaar/contract/store/listing-rules'
+import { countCharacters } from '@bazaar/contract/util/text'
 import { t } from '../../../shared/i18n.ts'
 import { formatCurrency, formatInteger, getShopDecimals } from '../../state/format.ts'
 import { findKnownSku } from '../../state/listing-state.ts'
@@ -56,13 +57,13 @@ function checkTitle(form: ProductForm): Problem {
     return t('{title} already exists. Change the title, or enter a SKU to tell them apart.', { title })
   }
 
-  const longest = Math.max(...form.variants.map(variant => getSkuTitle(form, variant).length))
+  const longest = Math.max(...form.variants.map(variant => countCharacters(getSkuTitle(form, variant))))
   const excess = longest - maxNameLength
   return excess > 0 ? t('This is {count} characters too long.', { count: excess }) : undefined
 }
 
 function checkLength(text: string, maxLength: number): Problem {
-  const excess = text.trim().length - maxLength
+  const excess = countCharacters(text.trim()) - maxLength
   return excess > 0 ? t('This is {count} characters too long.', { count: excess }) : undefined
 }
 

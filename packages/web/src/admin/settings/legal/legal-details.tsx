@@ -1,5 +1,6 @@
 import { followsEuRules } from '@bazaar/contract/store/region'
 import { t } from '../../../shared/i18n.ts'
+import { limitLength } from '../../../shared/ui/length-limit.ts'
 import { Field } from '../../ui/fields.tsx'
 import { Card } from '../../ui/layout.tsx'
 import { SelectField, TextSetting } from '../form/controls.tsx'
@@ -35,7 +36,7 @@ export const BusinessDetailsCard = ({ store, hasManufacturer }: SectionProps & {
       >
         <textarea
           rows={4}
-          maxLength={500}
+          {...limitLength(500)}
           value={getFormValues(store).manufacturer}
           onInput={event => setDraft('manufacturer', event.currentTarget.value)}
         />

@@ -1,7 +1,9 @@
 import { maxPolicies } from '@bazaar/contract/api/limits'
 import { followsEuRules } from '@bazaar/contract/store/region'
+import { takeCharacters } from '@bazaar/contract/util/text'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { t } from '../../../shared/i18n.ts'
+import { limitLength } from '../../../shared/ui/length-limit.ts'
 import { Button } from '../../ui/button.tsx'
 import { Field, TextField } from '../../ui/fields.tsx'
 import { Card, ListRow, Notice } from '../../ui/layout.tsx'
@@ -103,7 +105,11 @@ function PagesCard({ pages, suggestedPages }: { pages: readonly PolicyDraft[]; s
     const errors = { title: fieldErrors.value[`pages.${index}.title`], text: fieldErrors.value[`pages.${index}.text`] }
     if (index !== openIndex && !errors.title && !errors.text) {
       return (
-        <ListRow key={index} title={page.title} hint={<span class="preview">{page.text.slice(0, previewLength)}</span>}>
+        <ListRow
+          key={index}
+          title={page.title}
+          hint={<span class="preview">{takeCharacters(page.text, previewLength)}</span>}
+        >
           <Button
             variant="link"
             aria-label={t('Edit {name}', { name: page.title })}
@@ -180,7 +186,7 @@ function PageEditor({ page, suggestion, errors, onChange, onRemove, onDone }: Pa
       />
       <Field label={t('Text')} hint={suggestion?.contents} error={errors.text}>
         <textarea
-          maxLength={50_000}
+          {...limitLength(50_000)}
           aria-invalid={errors.text ? true : undefined}
           value={page.text}
           onInput={event => onChange({ ...page, text: event.currentTarget.value })}

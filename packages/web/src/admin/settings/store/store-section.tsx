@@ -1,4 +1,5 @@
 import { language, t } from '../../../shared/i18n.ts'
+import { limitLength } from '../../../shared/ui/length-limit.ts'
 import { buildHref } from '../../state/router.ts'
 import { Field, TextField, Toggle } from '../../ui/fields.tsx'
 import { formatLaunchTime } from '../../ui/launch-time.ts'
@@ -28,7 +29,7 @@ export function StoreSection({ store }: SectionProps) {
         </div>
         <Field label={settingInfo.text.label}>
           <textarea
-            maxLength={500}
+            {...limitLength(500)}
             value={getFormValues(store).text}
             onInput={event => setDraft('text', event.currentTarget.value)}
           />
