@@ -58,6 +58,7 @@ export class EventBroadcaster implements ChangeFeedListener {
   /** The unsent changes by product name, oldest first. */
   readonly #pendingChanges = new Map<string, PendingChange>()
   #latestIndex = 0
+  /** A subscriber must catch up to this log index, because it can't count on a broadcast of the earlier changes. */
   #broadcastIndex = 0
   #timer: Timer | null = null
   #isClosed = false
@@ -79,7 +80,9 @@ export class EventBroadcaster implements ChangeFeedListener {
   async subscribe(sink: EventSink, after: number | null = null): Promise<void> {
     if (this.#isClosed) return sink.destroy()
 
-    this.#subscribers.set(sink, noLiveChanges)
+    // Changes aren't queued while nobody is subscribed, so the first subscriber has to fetch them.
+    if (this.#subscribers.size === 0) this.#skipBroadcastsTo(this.#latestIndex)
+
     sink.write('retry: 1000\n\n')
     if (after === null) {
       this.#subscribers.set(sink, allLiveChanges)
@@ -91,6 +94,8 @@ export class EventBroadcaster implements ChangeFeedListener {
   }
 
   async #catchUp(sink: EventSink, after: number): Promise<void> {
+    this.#subscribers.set(sink, noLiveChanges)
+
     let sentIndex = after
     while (this.#subscribers.has(sink)) {
       const { index, chunks } = await this.#missedEvents.load(sentIndex, this.#latestIndex)
@@ -99,7 +104,7 @@ export class EventBroadcaster implements ChangeFeedListener {
         if (!sink.write(bytes)) await waitForDrain(sink)
       }
 
-      // The subscriber has caught up, unless newer events were broadcast in the meantime. In that case, query again.
+      // The subscriber has caught up, unless newer changes were broadcast or skipped. In that case, query again.
       if (index >= this.#broadcastIndex && this.#subscribers.has(sink)) {
         this.#subscribers.set(sink, index)
         return
@@ -108,6 +113,13 @@ export class EventBroadcaster implements ChangeFeedListener {
       if (index === sentIndex) await sleep(this.#deps.clock, broadcastIntervalMs)
       sentIndex = index
     }
+  }
+
+  /** Drops the unsent changes too, because a skipped change may have outdated them. */
+  #skipBroadcastsTo(index: number): void {
+    this.#pendingChanges.clear()
+    this.#latestIndex = index
+    this.#broadcastIndex = index
   }
 
   unsubscribe(sink: EventSink): void {
@@ -134,13 +146,22 @@ export class EventBroadcaster implements ChangeFeedListener {
 
   /** Handles the change feed's first message, and fetches the changes that were missed while the feed was down. */
   onFeedConnected(first: CatalogChange): void {
-    const previousIndex = this.#latestIndex
-    this.onChange(first)
-    if (previousIndex === 0 || previousIndex >= first.index || this.#subscribers.size === 0) return
+    if (first.index <= this.#latestIndex) return
 
-    void this.#deps.changedSince(previousIndex).then(({ data }) => {
-      for (const change of data) this.onChange(change)
-    }, rethrowUnexpected)
+    const [oldestUnsent] = this.#pendingChanges.values()
+    const sentIndex = oldestUnsent === undefined ? this.#latestIndex : oldestUnsent.firstIndex - 1
+    this.#skipBroadcastsTo(first.index)
+
+    for (const [sink, caughtUpIndex] of this.#subscribers) {
+      const after = Math.max(sentIndex, caughtUpIndex)
+      if (after === 0 || after >= first.index) continue
+
+      // If no catalog responds, the stream ends, so that the client resumes from its last event.
+      this.#catchUp(sink, after).catch(error => {
+        sink.destroy()
+        rethrowUnexpected(error)
+      })
+    }
   }
 
   onChange(change: CatalogChange): void {

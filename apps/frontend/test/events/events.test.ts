@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import { type IncomingMessage, request } from 'node:http'
 import { connect } from 'node:net'
-import { type CatalogChange, PositionMap, type ReadResult } from '@bazaar/contract'
+import { BazaarError, type CatalogChange, PositionMap, type ReadResult } from '@bazaar/contract'
 import tap from 'tap'
 import { flushPromises, ManualClock } from '../../../../packages/contract/test/manual-clock.ts'
 import { assertShape } from '../../../../test/support/assert-shape.ts'
@@ -97,10 +97,14 @@ tap.test('a request pipelined after an event stream is not executed', async t =>
 
 /** Creates a broadcaster with a fake clock and a catalog that responds when the test tells it to. */
 function setUpBroadcaster(clock = new ManualClock()) {
-  const reads: { index: number; resolve: (reading: ReadResult<CatalogChange[]>) => void }[] = []
+  const reads: {
+    index: number
+    resolve: (reading: ReadResult<CatalogChange[]>) => void
+    reject: (error: Error) => void
+  }[] = []
 
   const changedSince = (index: number) => {
-    return new Promise<ReadResult<CatalogChange[]>>(resolve => reads.push({ index, resolve }))
+    return new Promise<ReadResult<CatalogChange[]>>((resolve, reject) => reads.push({ index, resolve, reject }))
   }
 
   const events = new EventBroadcaster({ clock, changedSince, positions: new PositionMap() })
@@ -257,6 +261,51 @@ tap.test('changes made while the change feed is down are sent when it reconnects
   await clock.advance(0)
   t.strictSame(sink.listEventIds(), [8])
   events.close()
+})
+
+tap.test('a subscriber gets the changes that were made while nobody was subscribed', async t => {
+  const { events, reads, createSink } = setUpBroadcaster()
+  const first = createSink()
+  const firstSubscribed = events.subscribe(first, 0)
+  reads[0]?.resolve({ index: 5, data: [tux(5)] })
+  await firstSubscribed
+  events.unsubscribe(first)
+  events.onChange(tux(6))
+
+  const next = createSink()
+  const nextSubscribed = events.subscribe(next, 0)
+  await flushPromises()
+  reads[1]?.resolve({ index: 6, data: [tux(6)] })
+  await nextSubscribed
+  t.strictSame(next.listEventIds(), [5, 6])
+})
+
+tap.test('a change that was still unsent when the last subscriber left is not sent once it is outdated', async t => {
+  const { clock, events, createSink } = setUpBroadcaster()
+  const [first, next] = [createSink(), createSink()]
+  await events.subscribe(first)
+  events.onChange(tux(5))
+  events.unsubscribe(first)
+  events.onChange(tux(6))
+
+  await events.subscribe(next)
+  await clock.advance(200)
+  t.strictSame(next.listEventIds(), [])
+})
+
+tap.test("a subscriber is disconnected before a gap in the change feed that can't be filled", async t => {
+  const { clock, events, reads, createSink } = setUpBroadcaster()
+  const sink = createSink()
+  await events.subscribe(sink)
+  events.onChange(tux(5))
+  events.onFeedConnected({ index: 9 })
+  t.equal(reads[0]?.index, 4, 'the unsent change is fetched too')
+
+  events.onChange(tux(10))
+  await clock.advance(0)
+  reads[0]?.reject(new BazaarError('NO_QUORUM', 'no catalog responded'))
+  await flushPromises()
+  t.strictSame([sink.isDestroyed, sink.listEventIds()], [true, []])
 })
 
 tap.test('order events require a token and start at the requested position', async t => {
