@@ -244,6 +244,22 @@ tap.test('carts and order changes update the stock of every product they affect'
   }
 })
 
+tap.test("a lookup by staff waits for a payment whose result doesn't list the product", async t => {
+  const { cache, catalog } = setUpCache()
+  const command: Command = {
+    type: 'change',
+    key: 'k',
+    number: 1,
+    change: { state: 'placed', lines: [{ name: 'Tux', quantity: 2 }] },
+  }
+  cache.applyCommandResult(command, { index: 11, products: [tux(4)] })
+
+  for (const nameOrTitle of ['Fox', 'Plush penguin']) {
+    void cache.fetchForStaff(nameOrTitle)
+    t.equal(catalog.lastRequest(nameOrTitle).index, 11, nameOrTitle)
+  }
+})
+
 tap.test('a deactivated product is not served again', async t => {
   const { cache, catalog, fill, look } = setUpCache()
   await fill(10, tux(5))
