@@ -81,6 +81,25 @@ t.test("an order is found by its product's title after a change of price", async
   t.strictSame(index.find(parseSearch('shirt')), [1, 2])
 })
 
+t.test('a product that is added to an older reservation is found by the title that the order shows', async t => {
+  const index = new SearchIndex()
+  const find = (search: string) => index.find(parseSearch(search))
+  const setTitle = (title: string) => index.apply({ type: 'product', name: 'POT', title } as LogEntry)
+
+  // The first order is older than the product.
+  index.apply(order(1, 'LP'))
+  setTitle('Teapot')
+  index.apply(order(2, 'LP'))
+  setTitle('Kettle')
+  index.apply(order(3, 'LP'))
+  index.apply(order(1, 'LP'))
+  setTitle('Jug')
+  setTitle('Pitcher')
+  for (const number of [1, 2, 3, 4]) index.apply(order(number, 'POT'))
+
+  t.strictSame(['teapot', 'kettle', 'jug', 'pitcher'].map(find), [[1, 2], [3], [], [4]])
+})
+
 t.test('a returned parcel is found by its street or phone number', async t => {
   const index = new SearchIndex()
   const find = (search: string) => index.find(parseSearch(search))

@@ -13,8 +13,9 @@ export const maxSearchableOrders = 250_000
 
 /** A product under one of its titles. */
 interface IndexedProduct {
-  readonly name: string
   readonly title: string | null
+  /** Orders from this number on show this title, even if the product is added to them after another rename. */
+  readonly firstOrder: number
   sku: string | null
   text: string
 }
@@ -41,13 +42,14 @@ export class SearchIndex {
   readonly #products = new Map<string, IndexedProduct[]>()
   /** By page number. */
   readonly #blocks = new Map<number, Block>()
+  #lastOrderNumber = 0
 
   /** Takes each entry of the order log once, in sequence. */
   apply(entry: LogEntry): void {
     if (entry.type === 'product') this.#updateProduct(entry)
     if (entry.type === 'order') this.#setOrder(entry.number, this.#describeOrder(entry))
     if (entry.type === 'buy' || entry.type === 'sell') {
-      this.#setOrder(entry.number, { products: [this.#getProduct(entry.name)], text: '', note: '' })
+      this.#setOrder(entry.number, { products: [this.#getProduct(entry.name, entry.number)], text: '', note: '' })
     }
   }
 
@@ -88,9 +90,7 @@ export class SearchIndex {
 
   #describeOrder({ number, lines, reference, customer, tracking, data, dataAt }: OrderLogEvent): IndexedOrder {
     const earlier = this.#blocks.get(getPageNumber(number))?.orders[number % ordersPerBuyerPage]
-    const products = lines
-      .filter(({ quantity }) => quantity > 0)
-      .map(({ name }) => earlier?.products.find(product => product.name === name) ?? this.#getProduct(name))
+    const products = lines.filter(({ quantity }) => quantity > 0).map(({ name }) => this.#getProduct(name, number))
 
     const text = describeReferences(reference, customer, tracking?.code)
     const hasEarlierData = data === undefined && dataAt !== undefined
@@ -98,6 +98,8 @@ export class SearchIndex {
   }
 
   #setOrder(number: number, order: IndexedOrder): void {
+    this.#lastOrderNumber = Math.max(this.#lastOrderNumber, number)
+
     const pageNumber = getPageNumber(number)
     if (this.#isTooOld(pageNumber)) return
 
@@ -126,7 +128,8 @@ export class SearchIndex {
     const versions = this.#products.get(name) ?? []
     const current = versions.at(-1)
     if (current === undefined || (title !== undefined && title !== current.title)) {
-      versions.push({ name, title: title ?? null, sku: current?.sku ?? null, text: '' })
+      const firstOrder = current === undefined ? 0 : this.#lastOrderNumber + 1
+      versions.push({ title: title ?? null, firstOrder, sku: current?.sku ?? null, text: '' })
     }
 
     for (const version of sku === undefined ? versions.slice(-1) : versions) {
@@ -136,9 +139,9 @@ export class SearchIndex {
     this.#products.set(name, versions)
   }
 
-  #getProduct(name: string): IndexedProduct {
+  #getProduct(name: string, orderNumber: number): IndexedProduct {
     if (!this.#products.has(name)) this.#updateProduct({ name })
-    return this.#products.get(name)?.at(-1) as IndexedProduct
+    return this.#products.get(name)?.findLast(({ firstOrder }) => firstOrder <= orderNumber) as IndexedProduct
   }
 }
 
