@@ -80,6 +80,13 @@ export const allowOrigins = fastifyPlugin(async (app: Service, { origins }: { or
     response.setHeader('access-control-expose-headers', '*')
   })
 
+  // A route's own `Vary` replaces the one above. A cache would then give one origin's response to another.
+  app.addHook('onSend', (_request, reply, _body, done) => {
+    const vary = reply.getHeader('vary')
+    if (vary !== undefined && vary !== 'Origin') reply.header('vary', `Origin, ${vary}`)
+    done()
+  })
+
   app.addHook('onRequest', ({ method, headers }, reply, done) => {
     const isPreflight = method === 'OPTIONS' && headers['access-control-request-method'] !== undefined
     if (!isPreflight || !isAllowed(headers.origin)) return done()

@@ -48,6 +48,19 @@ tap.test('allowed origins can call the API and read every response', async t => 
   t.equal((await send('OPTIONS', '/orders/1', { origin: 'https://other.example', ...preflight })).statusCode, 405)
 })
 
+tap.test('a response that varies by other headers still varies by origin', async t => {
+  const { port } = await startShop(t, { cors: ['https://a.example', 'https://b.example'] })
+
+  for (const path of ['/store/products', '/store/stock']) {
+    for (const headers of [{ origin: 'https://a.example' }, {}]) {
+      const clientRequest = request({ port, path, headers, agent: false }).end()
+      const [response] = (await once(clientRequest, 'response')) as [IncomingMessage]
+      await text(response)
+      t.equal(response.headers.vary, 'Origin, accept-encoding', path)
+    }
+  }
+})
+
 tap.test('CORS is off by default', async t => {
   const { app } = await setUpFrontend(t)
   const headers = { origin: 'https://shop.example', 'access-control-request-method': 'POST' }
