@@ -333,7 +333,10 @@ export const OrderDetails = Type.Object(
     refundPurposes: optional(Type.Array(RefundPurpose), "The parts of the refunds that aren't for returned items."),
     waived: optional(Amount, 'The amount that was due, and was waived instead of refunded.'),
     packed: optional(Packed, 'Whether the order has shipped. Omitted if shipping is not tracked.'),
-    shippedAt: Type.Optional(Type.String({ description: 'When the order was shipped, or became ready for pickup.' })),
+    shippedAt: optional(
+      Type.String(),
+      'When the order was shipped, or became ready for pickup. Until the shop first uses `tracking`, events and webhooks may lack it, so read it from the order.',
+    ),
     tracking: optional(TrackingDetails, "The shipment's carrier and tracking number."),
     currency: member(nullable(Type.String()), "The shop's currency, such as EUR, or null if none is set."),
     name: optional(Name, 'Only in a single-product order: the SKU.'),
