@@ -257,21 +257,13 @@ t.test('sales --payments leaves a time or a mistyped date to the shop, in one re
   }
 })
 
-t.test('an argument that the action would ignore is rejected', async t => {
-  const { requests, run } = await startFakeShop(t)
+t.test('an export with --dry-run is rejected before it writes anything', async t => {
+  const { data, requests, run } = await startFakeShop(t)
 
-  for (const [command, line, message] of [
-    [productsCommand, 'export - --dry-run', '--dry-run cannot be used with export'],
-    [productsCommand, 'export - --column Cost=price', '--column cannot be used with export'],
-    [productsCommand, '--low 3 --stock 0', '--stock cannot be used with --low'],
-    [hooksCommand, 'remove old --after 7', '--after cannot be used with remove'],
-    [hooksCommand, '--after 7', '--after cannot be used with list'],
-    [hooksCommand, 'list old', 'URL cannot be used with list'],
-    [tokenCommand, 'list packing', 'NAME cannot be used with list'],
-    [tokenCommand, 'remove packing --keep-old 1h', '--keep-old cannot be used with remove'],
-  ]) {
-    await t.rejects(run(command, ...line.split(' ')), { name: 'CommandLineError', message }, line)
-  }
+  await t.rejects(run(productsCommand, 'export', `${data}/products.csv`, '--dry-run'), {
+    name: 'CommandLineError',
+    message: '--dry-run cannot be used with export',
+  })
   t.strictSame(requests, [])
 })
 

@@ -97,24 +97,11 @@ export function rejectConflictingOptions<Option extends string>(
   incompatibleOptions: readonly NoInfer<Option>[],
   args: Readonly<Partial<Record<Option, string | boolean>>>,
 ): void {
-  const conflict = incompatibleOptions.find(name => isSet(args[name]))
-  if (isSet(args[option]) && conflict !== undefined) {
+  const isSet = (name: Option) => args[name] !== undefined && args[name] !== false
+  const conflict = incompatibleOptions.find(isSet)
+  if (isSet(option) && conflict !== undefined) {
     throw new CommandLineError(`--${toFlagName(option)} cannot be used with --${toFlagName(conflict)}`)
   }
-}
-
-/** Throws a `CommandLineError` if any of `options` is set, because `action` would ignore it. */
-export function rejectUnusedOptions<Option extends string>(
-  action: string,
-  options: readonly NoInfer<Option>[],
-  args: Readonly<Partial<Record<Option, unknown>>>,
-): void {
-  const unused = options.find(name => isSet(args[name]))
-  if (unused !== undefined) throw new CommandLineError(`--${toFlagName(unused)} cannot be used with ${action}`)
-}
-
-function isSet(value: unknown): boolean {
-  return value !== undefined && value !== false
 }
 
 /**

@@ -18,7 +18,6 @@ import {
   enterDataDirectory,
   parseAction,
   parseIntegerOption,
-  rejectUnusedOptions,
   stringOption,
 } from '@bazaar/terminal'
 import { withShopConnection } from '../shop/shop-connection.ts'
@@ -53,9 +52,6 @@ export const hooksCommand = defineCommand({
   },
   async run({ args }) {
     const action = parseAction(args.action ?? 'list', ['list', 'add', 'resume', 'remove'])
-    if (action === 'list' || action === 'remove') rejectUnusedOptions(action, ['after'], args)
-    if (action === 'list' && args.url !== undefined) throw new CommandLineError('URL cannot be used with list')
-
     const dataDirectory = enterDataDirectory(args.data)
     if (action === 'list') return listWebhooks(dataDirectory)
     if (action === 'remove') return removeWebhook(dataDirectory, args.url)

@@ -18,7 +18,6 @@ import {
   parseAction,
   parseChoiceOption,
   parseIntegerOption,
-  rejectUnusedOptions,
   resolveOutputPath,
   stringOption,
   writeOutput,
@@ -30,10 +29,6 @@ import { fetchShopTimeZone, type ShopConnection, withShopConnection } from '../s
 import { fetchShopInfo } from '../shop/shop-summary.ts'
 
 const maxForecastDays = 365
-
-/** `--yes` and `--allow-private-urls` aren't listed: they only give permission, so scripts may always pass them. */
-const importOnlyOptions = ['counted', 'stock', 'column', 'replace', 'dry-run', 'skip-images', 'replace-images'] as const
-const defaultExportTarget = 'spreadsheet'
 
 export const productsCommand = defineCommand({
   meta: {
@@ -61,7 +56,7 @@ export const productsCommand = defineCommand({
     for: stringOption(
       'TARGET',
       `with export: the app that will read the file: ${exportTargets.join(', ')}`,
-      defaultExportTarget,
+      'spreadsheet',
     ),
     low: stringOption(
       'DAYS',
@@ -76,13 +71,8 @@ export const productsCommand = defineCommand({
     ...dataOption,
   },
   async run({ args }) {
-    if (args.action !== 'export' && args.for !== defaultExportTarget) {
-      console.error('bazaar: --for has no effect without export')
-    }
-
     if (args.low !== undefined) {
       if (args.action !== undefined) throw new CommandLineError(`--low cannot be used with ${args.action}`)
-      rejectUnusedOptions('--low', importOnlyOptions, args)
       const days = parseIntegerOption('low', args.low, 1, maxForecastDays)
       return withShopConnection(args.data, shop => printLowStock(shop, days))
     }
@@ -95,7 +85,8 @@ export const productsCommand = defineCommand({
     }
 
     if (action === 'export') {
-      rejectUnusedOptions(action, importOnlyOptions, args)
+      if (args['dry-run'] && args.file !== '-') throw new CommandLineError('--dry-run cannot be used with export')
+
       const outputPath = resolveOutputPath('file', args.file) ?? '-'
       const target = parseChoiceOption('for', args.for, exportTargets)
       return withShopConnection(args.data, async shop => {

@@ -32,7 +32,6 @@ import {
   parseChoiceOption,
   parseDurationOption,
   parseListOption,
-  rejectUnusedOptions,
   stringOption,
 } from '@bazaar/terminal'
 
@@ -71,9 +70,10 @@ export const tokenCommand = defineCommand({
   },
   async run({ args }) {
     const action = parseAction(args.action, actions)
-    if (action !== 'add') rejectUnusedOptions(action, ['may'], args)
-    if (action !== 'renew') rejectUnusedOptions(action, ['keepOld'], args)
-    if (action === 'list' && args.name !== undefined) throw new CommandLineError('NAME cannot be used with list')
+    if (action !== 'add' && args.may !== undefined) throw new CommandLineError(`--may cannot be used with ${action}`)
+    if (action !== 'renew' && args.keepOld !== undefined) {
+      throw new CommandLineError(`--keep-old cannot be used with ${action}`)
+    }
 
     const dataDirectory = enterDataDirectory(args.data)
     if (action === 'list') return console.log(await formatTokenTable(dataDirectory))
