@@ -58,7 +58,7 @@ export class EventBroadcaster implements ChangeFeedListener {
   /** The unsent changes by product name, oldest first. */
   readonly #pendingChanges = new Map<string, PendingChange>()
   #latestIndex = 0
-  /** A subscriber must catch up to this log index, because it can't count on a broadcast of the earlier changes. */
+  /** Changes up to this log index have been broadcast or skipped, so a new subscriber has to fetch them. */
   #broadcastIndex = 0
   #timer: Timer | null = null
   #isClosed = false
@@ -115,7 +115,7 @@ export class EventBroadcaster implements ChangeFeedListener {
     }
   }
 
-  /** Drops the unsent changes too, because a skipped change may have outdated them. */
+  /** Broadcasts no change up to `index`, not even a queued one, which a skipped change may have outdated. */
   #skipBroadcastsTo(index: number): void {
     this.#pendingChanges.clear()
     this.#latestIndex = index

@@ -36,7 +36,7 @@ export function priceChangedError(
   const message =
     orderNumber === undefined
       ? `${listPrices('now costs')}: nothing was ordered`
-      : `${listPrices('costs')} in order ${orderNumber}: nothing was changed`
+      : `${listPrices('costs')}: order ${orderNumber} was not changed`
 
   return new BazaarError('PRICE_CHANGED', message, undefined, { prices })
 }

@@ -25,7 +25,7 @@ export class UndecidedPrimaries {
     this.#respondedAtMs.set(server, this.#clock.now())
   }
 
-  /** Call this if no server could be reached. The fault may then be in this process's own network. */
+  /** Restarts each server's time limit. If no server could be reached, the fault may be in this process's network. */
   forgetSilence(): void {
     for (const server of this.#respondedAtMs.keys()) this.add(server)
   }
