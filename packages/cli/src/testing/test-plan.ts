@@ -43,6 +43,7 @@ const quickFiles = [
   'test/api/abandoned-requests.test.ts',
   'test/api/client-methods.test.ts',
   'test/api/error-advice.test.ts',
+  'test/api/order-model.test.ts',
   'test/cluster/orders.test.ts',
   'test/repo/assert-shape.test.ts',
   'test/repo/docs-figures.test.ts',

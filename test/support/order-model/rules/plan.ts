@@ -1,0 +1,45 @@
+import type { Caller, Model, Order, Payment, Product, Sale, StockMove } from './state.ts'
+
+/** What one request should do. The rules fill it in without touching the model, which only `commit` changes. */
+export class Plan {
+  readonly model: Model
+  /** The manual doesn't rank errors, so the shop may respond with any of these reasons. */
+  readonly rejections: string[] = []
+  readonly moves: StockMove[] = []
+  readonly sales: Sale[] = []
+  readonly payments: Payment[] = []
+  product?: Product
+  order?: Order
+  /** Set if the request starts or renews a reservation. */
+  holdSeconds?: number
+  /** The order already is as the request wants it. */
+  isRedundant = false
+
+  constructor(model: Model) {
+    this.model = model
+  }
+
+  /** Returns the condition, for a rule that can't go on after this rejection. */
+  rejectIf(condition: boolean, reason: string): boolean {
+    if (condition) this.rejections.push(reason)
+    return condition
+  }
+
+  move(name: string, what: string, change: number, details?: Pick<StockMove, 'price' | 'reason'>): void {
+    this.moves.push({ name, what, change, order: this.order?.number, ...details })
+  }
+
+  commit(by?: Caller): void {
+    const { products, orders, sales, payments } = this.model
+    if (this.product) products.set(this.product.name, this.product)
+    if (this.order) orders[this.order.number - 1] = this.order
+    sales.push(...this.sales)
+    payments.push(...this.payments)
+
+    for (const { name, ...move } of this.moves) {
+      const product = products.get(name)
+      product.quantity += move.change
+      product.history.unshift({ ...move, quantity: product.quantity, by: by === 'owner' ? undefined : by })
+    }
+  }
+}
