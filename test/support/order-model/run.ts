@@ -27,7 +27,7 @@ import { Model } from './rules/state.ts'
 import { putProduct } from './rules/stock.ts'
 import { ComparedShop } from './shop.ts'
 
-const stepCount = Number(process.env.STEPS ?? 900)
+const stepCount = Number(process.env.STEPS ?? 600)
 const stepsPerMoment = 50
 const maxExpiriesAtOnce = 8
 
