@@ -228,7 +228,10 @@ export const OrderChange = strictObject(
     ),
     restock: optional(Type.Boolean(), "False if returned units shouldn't go back into stock."),
     extras: optional(Extras, 'Replaces all adjustments, such as shipping, of an unpaid order.'),
-    refunded: optional(Amount, 'The total refunded so far, not an increment. It moves no money.'),
+    refunded: optional(
+      Amount,
+      'The total refunded so far, not an increment. It moves no money. A smaller or equal total has no effect.',
+    ),
     refundMethod: optional(RefundMethod, 'How you paid the increase in `refunded`. Reports book it under this method.'),
     ...refundPurposeFields,
     waived: optional(Amount, 'The total that is waived instead of refunded, as in an exchange. Lower it to undo that.'),
@@ -317,7 +320,7 @@ export const OrderDetails = Type.Object(
     version: Type.Optional(
       Type.String({
         description:
-          'Send this as `If-Match` when you update the order. The update is rejected if the order has changed in the meantime.',
+          "Send this as `If-Match` when you change the order. The change is rejected if the order's content has changed in the meantime.",
       }),
     ),
     key: optional(Type.String(), 'The idempotency key that the order was placed with.'),

@@ -54,7 +54,10 @@ export const PerCustomer = nullable(Quantity)
 const productUpdateFields = {
   price: optional(Price, 'The unit price. A new product needs one.'),
   title: optional(nullable(Name), 'The display name. Null removes it.'),
-  perCustomer: optional(PerCustomer, 'How many units each customer may buy. Null removes the limit.'),
+  perCustomer: optional(
+    PerCustomer,
+    'How many units each customer may buy. Units count if they were reserved or sold after the product first had a limit, even in an older order. Null removes the limit.',
+  ),
   quantity: optional(Type.Integer({ minimum: 0, maximum: maxQuantity }), "A new product's initial stock."),
   sku: optional(Name, "The SKU that staff see. `name` stays the product's ID."),
 }
