@@ -202,7 +202,7 @@ class RandomOperations {
   /** Sometimes adds preconditions, which may be stale. */
   #change(rule: ChangeRule, order: Order, body: OrderChange): Operation {
     const dice = this.#dice
-    const number = dice.maybe(0.01, unknownOrderNumber) ?? order.number
+    const number = dice.maybe(0.025, unknownOrderNumber) ?? order.number
     const ifState = dice.maybe(0.1, dice.pick([order.state, ...states]))
     const { version } = dice.pick(this.#model.listVersions(order.number).slice(-2))
     return createOrderChange(rule, number, { ...body, ifState }, dice.maybe(0.1, version))

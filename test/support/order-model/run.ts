@@ -62,6 +62,9 @@ export async function compareWithModel(t: Test, defaultSeed: number, database?: 
     throw error
   }
 
+  // Another seed or a shorter run may miss a rare case by chance.
+  if (process.env.SEED || process.env.STEPS) return
+
   const outcomes = new Set(client.sent.map(({ outcome }) => outcome))
   t.strictSame(outcomes, new Set(['ok', ...Object.keys(errorStatuses)]), 'the run reaches every error')
 
