@@ -36,7 +36,7 @@ const shortHoldSeconds = 3600
 
 export async function compareWithModel(t: Test, defaultSeed: number, database?: Database): Promise<void> {
   const seed = Number(process.env.SEED ?? defaultSeed)
-  t.comment(`SEED=${seed} STEPS=${stepCount}`)
+  t.ok(Number.isInteger(seed) && stepCount > 0, `SEED=${seed} STEPS=${stepCount}`)
 
   const shop = new ComparedShop(t, database?.url)
   const comparison: Comparison = { shop, model: new Model(), dice: new Dice(seed), moments: [] }
