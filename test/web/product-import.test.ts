@@ -162,11 +162,49 @@ t.test('a stock count without prices changes only the stock, also after an edit 
   const listings = await shop.requestOrThrow('GET', '/listings')
   await page.getByRole('switch', { name: 'Update stock from the file' }).click()
   await shop.requestOrThrow('PUT', '/products', [{ name: 'Plate', title: 'Dinner plate', price: 11 }])
-  await clickButton('Import 1 product')
+  await clickButton('Import 1 quantity')
   await waitForHeading('Import complete')
 
   t.hasStrict(await shop.requestOrThrow('GET', '/products/Plate'), { title: 'Dinner plate', price: 11, quantity: 6 })
   t.equal((await shop.request('GET', '/products/SPOON')).status, 404)
   t.equal((await shop.requestOrThrow('GET', '/listings')).length, listings.length)
   t.strictSame(browserErrors, [])
+})
+
+t.test('a count shows the old and new quantities, and a short one sells out and names the orders', async t => {
+  const order = await shop.requestOrThrow('POST', '/orders', { lines: [{ name: 'Plate', quantity: 2 }], packed: false })
+  await chooseFile('SKU,Quantity\nVase,1\nBowl,27\nTote Bag,8\nPlate,1\n')
+  await page.getByRole('switch', { name: 'Update stock from the file' }).check()
+  const rows = await page.getByRole('table', { name: 'Stock' }).getByRole('row').allInnerTexts()
+  t.strictSame(
+    rows.map(text => text.replaceAll(/\s+/g, ' ')),
+    [
+      'Product Expected Counted Difference',
+      'Dinner plate Plate Too few for open orders 6 1 −5',
+      'Bowl 7 27 +20',
+      'Vase 0 1 +1',
+    ],
+  )
+
+  await clickButton('Import 3 quantities')
+  await waitForHeading('Import complete')
+  const notice = page.getByRole('alert').filter({ hasText: 'Dinner plate: 1 too few for open orders.' })
+  await notice.getByRole('link', { name: `#${order.number}` }).waitFor()
+  t.equal(await shop.getStock('Plate'), 0)
+})
+
+t.test('the review warns of a cleared field and of a likely duplicate', async t => {
+  await shop.requestOrThrow('PUT', '/products', [{ name: '0042', title: 'Jug', price: 5 }])
+  await shop.requestOrThrow('POST', '/listings', {
+    title: 'Bowl',
+    description: 'Deep',
+    variants: [{ name: 'Bowl', values: [] }],
+  })
+  await chooseFile('SKU,Name,Price,description_short\nBowl,Bowl,9,\n42,Jug,5,\n')
+  await waitForHeading('Review import')
+  t.match(
+    await page.getByRole('main').textContent(),
+    /Check these changes\s*Description cleared: "Bowl"Possible duplicates.*"Jug" \(new "42", existing "0042"\)/,
+  )
+  t.match(await page.getByRole('row', { name: 'Bowl' }).textContent(), 'Description cleared')
 })

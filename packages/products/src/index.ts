@@ -8,7 +8,9 @@ export { exportSalesCsv, listSalesAdjustments, sumOtherRefunds } from './export/
 export { type ImportOptions, type ImportPlan, planImport, planStockCount } from './import/import-plan.ts'
 export { type ProductFile, type ReadProductsOptions, readProducts } from './import/product-file.ts'
 export { createSkippedMatcher } from './import/skipped-products.ts'
+export { describeClearedFields } from './listings/cleared-fields.ts'
 export { type DecimalSeparator, getUsualDecimalSeparator, type ParsedAmount, parseAmount } from './model/amount.ts'
+export { limitCountToAvailable, shortCountReason } from './model/short-count.ts'
 export type {
   ImportedListing,
   ListingPlan,

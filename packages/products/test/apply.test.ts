@@ -86,6 +86,7 @@ t.test('old images stay if a replacement fails, even after a concurrent edit', a
   assertShape(t, requests.at(-1), { ifMatch: '2', body: { images: ['id of front', 'old-2'] } })
   t.strictSame(result, {
     rejections: [],
+    shortages: new Map(),
     imageCount: 1,
     imageFailures: [{ url: 'broken', title: 'Title of a', problem: 'not found' }],
   })
@@ -238,4 +239,47 @@ t.test('a listing remembers the newest 250 URLs that its images came from', asyn
 
   await applyImport({ ...emptyPlan, listings: [planListing('a', 'front')] }, target, options)
   t.strictSame(Object.keys(requests.at(-1).body.imageSources), [...oldHashes.slice(1), hashImageUrl('front')])
+})
+
+/** Imports a count of mugs, of which the plan saw 50. `afterRead` changes the stock right after each read of it. */
+async function countMugs(counted: number, mug: { quantity: number; onShelf: number }, afterRead = () => {}) {
+  const { target, requests } = createTarget(({ method, body }) => {
+    if (method === 'GET') {
+      const data = { ...mug }
+      afterRead()
+      return { data }
+    }
+
+    const quantity = mug.quantity + counted - (body as { seen: number }).seen
+    if (quantity < 0) return { error: { code: 422, reason: 'OUT_OF_STOCK', message: 'too few' } }
+    return { data: Object.assign(mug, { quantity }) }
+  })
+
+  const plan = { ...emptyPlan, counts: [{ name: 'MUG', counted, seen: 50 }] }
+  const { rejections, shortages } = await applyImport(plan, target, options)
+  return { rejections, shortage: shortages.get('MUG'), available: mug.quantity, lastBody: requests.at(-1)?.body }
+}
+
+t.test('a short count sells the product out, even if another order arrives meanwhile', async t => {
+  const mug = { quantity: 47, onShelf: 50 }
+  t.strictSame(await countMugs(1, mug, () => Object.assign(mug, { quantity: 46 })), {
+    rejections: [],
+    shortage: 3,
+    available: 0,
+    lastBody: { counted: 1, seen: 47, reason: 'Too few for open orders' },
+  })
+})
+
+t.test("a count that another import has just saved isn't a short one", async t => {
+  const { rejections, shortage, available } = await countMugs(2, { quantity: 2, onShelf: 2 })
+  t.strictSame([rejections, shortage, available], [[], undefined, 2])
+})
+
+t.test('a short count is reported as rejected if orders keep overtaking it', async t => {
+  const mug = { quantity: 47, onShelf: 50 }
+  const { rejections, shortage } = await countMugs(1, mug, () => mug.quantity--)
+  t.strictSame(
+    [rejections, shortage],
+    [['"MUG": still for sale, because its stock kept changing; import the file again'], undefined],
+  )
 })

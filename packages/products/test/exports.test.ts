@@ -206,7 +206,10 @@ t.test('an export can be imported again unchanged, and text stays text in a spre
   const { lines, ...plan } = planImport(products, shop, { counted: true, removeOthers: true })
   t.strictSame(
     [lines, plan],
-    [[], { changes: [], counts: [], gone: [], uncountedSkus: 0, listings: [], downloads: [], skipNotes: [] }],
+    [
+      [],
+      { changes: [], counts: [], gone: [], uncountedSkus: 0, listings: [], downloads: [], skipNotes: [], warnings: [] },
+    ],
   )
   t.match(exportProductsCsv(shop.slice(3, 4)), /^\ufeffname,price,quantity\r\n'Mar 5,1000,1\r\n$/)
 })
@@ -260,6 +263,7 @@ t.test('an import lists each kind of change for the owner', async t => {
     listings: [],
     downloads: [],
     skipNotes: [],
+    warnings: [],
     lines: [
       'new prices: "Green tea" 5.5 → 6',
       'new titles: "Green tea" → "Green tea, 100 g"',

@@ -208,3 +208,34 @@ t.test('what an older release imported keeps its names and IDs', async t => {
     't',
   ])
 })
+
+t.test('a field that an empty cell clears gets a warning, and is never called new', async t => {
+  const shopListings = [{ ...mug, category: 'Kitchen', opens: '2030-01-01T00:00:00.000Z' }]
+  const fieldsByHeading = {
+    description_short: 'description',
+    Category: 'category',
+    Manufacturer: 'manufacturer',
+    Safety: 'safety information',
+    'Launch time': 'launch time',
+    'Extra shipping': 'extra shipping',
+  }
+
+  for (const [heading, field] of Object.entries(fieldsByHeading)) {
+    const { lines, listings } = await plan(`SKU,Price,${heading}\nMUG,9,\n`, { shopListings })
+    t.strictSame([lines.slice(1), listings.length], [[`warning: ${field} cleared: "Big mug"`], 1])
+  }
+
+  const { warnings } = await plan('SKU,Name,Price,Category,Description\nMUG,Old mug,9,,Hard\nCAP,Cap,5,Hats,\n')
+  t.strictSame(warnings, [], 'a field that was empty, a new text, and a new product lose nothing')
+})
+
+t.test("a new SKU gets a warning if it has the title of one that isn't in the file", async t => {
+  const vase = { name: '0042', title: 'Blue vase', price: 9, quantity: 1 }
+  const getWarnings = (...file: (typeof vase)[]) => planImport(file, [vase], {}).warnings
+
+  t.strictSame(getWarnings({ ...vase, name: '42', title: 'Blue Vase' }), [
+    `possible duplicates, because a new SKU has the title of one that isn't in the file: "Blue Vase" (new "42", existing "0042")`,
+  ])
+  t.strictSame(getWarnings(vase, { ...vase, name: '42' }), [])
+  t.strictSame(getWarnings({ ...vase, name: '42', title: 'Red vase' }), [])
+})

@@ -157,6 +157,7 @@ t.test('importing an unchanged export plans no change and no download', async t 
         listings: [],
         downloads: [],
         skipNotes: [],
+        warnings: [],
         lines: [],
       })
     })

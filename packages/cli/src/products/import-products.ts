@@ -25,6 +25,7 @@ import { fetchShopInfo } from '../shop/shop-summary.ts'
 import { fetchAllListings, fetchAllProducts, fetchArchivedProducts } from './catalog.ts'
 import { createImportTarget } from './import-target.ts'
 import { loadColumnMappings, parseColumnOptions, readProductFile, saveColumnMappings } from './product-file.ts'
+import { printShortages } from './shortages.ts'
 
 export interface ImportFlags {
   column: string[] | undefined
@@ -66,6 +67,7 @@ export async function runProductImport(shop: ShopConnection, path: string, flags
   console.log(`changed: ${changeCount - result.rejections.length} of ${changeCount} (${describeChanges(plan)})`)
   for (const message of result.rejections) console.error(`rejected: ${message}`)
   if (result.rejections.length > 0) process.exitCode = exitCodes.failed
+  await printShortages(shop, result.shortages)
 
   if (shouldDownloadImages) printImageResults(result, plan.downloads.length)
   else if (hasDownloads) console.log('images skipped: to get them, import the file again and confirm the download')

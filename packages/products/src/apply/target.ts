@@ -14,7 +14,7 @@ interface RouteRequest<Method extends ImportRequest['method'], Path extends stri
   body?: NoInfer<RouteBody<Method, Path>>
 }
 
-export type ImportResponse<Data> = { data: Data } | { error: { code: number; message: string } }
+export type ImportResponse<Data> = { data: Data } | { error: { code: number; reason?: string; message: string } }
 
 export type StoredImageResult = { id: string } | { problem: string }
 

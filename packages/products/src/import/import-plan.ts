@@ -10,6 +10,7 @@ import {
   type ImportNote,
   quoteValue,
 } from '../model/validation.ts'
+import { warnOfClearedFields, warnOfDuplicates } from './plan-warnings.ts'
 import { findShopNames } from './product-names.ts'
 import { createSkippedMatcher } from './skipped-products.ts'
 import type { CountedProduct, StockCount } from './stock-count.ts'
@@ -25,6 +26,8 @@ export interface ImportPlan extends ListingPlan {
   uncountedSkus: number
   /** Names the products of a price list or a stock count that the shop doesn't have. These notes are also in `lines`. */
   skipNotes: string[]
+  /** Names the fields that the import clears, and the products that it may duplicate. These are also in `lines`. */
+  warnings: string[]
   /** A summary of the plan for the owner, with a line for each kind of change. */
   lines: string[]
 }
@@ -114,9 +117,8 @@ export function planImport(
   const laterNotes: ImportNote[] = []
   const matchedProducts = new Set(matches.values())
   const wasSkipped = createSkippedMatcher(options.skippedProducts ?? [])
-  for (const existing of shopProducts) {
-    if (matchedProducts.has(existing)) continue
-
+  const productsNotInFile = shopProducts.filter(existing => !matchedProducts.has(existing))
+  for (const existing of productsNotInFile) {
     if (removeOthers) plan.gone.push(existing.name)
     const label = wasSkipped(existing) ? 'skipped, but still for sale' : 'not in the file, but still for sale'
     laterNotes.push([removeOthers ? 'deactivated' : label, quoteValue(getDisplayTitle(existing))])
@@ -128,7 +130,14 @@ export function planImport(
   const listingOptions = { retitled, gone: new Set(plan.gone), replaceImages }
   const listingPlan = planListings(fileListings, shopListings, listingOptions, laterNotes)
 
-  return { ...plan, ...listingPlan, skipNotes, lines: [...productLines, ...formatImportNotes(laterNotes)] }
+  const newProducts = isPriceList ? [] : fileProducts.filter(imported => !matches.has(imported))
+  const warnings = formatImportNotes([
+    ...warnOfClearedFields(listingPlan.listings),
+    ...warnOfDuplicates(newProducts, productsNotInFile),
+  ])
+
+  const lines = [...productLines, ...formatImportNotes(laterNotes), ...warnings.map(text => `warning: ${text}`)]
+  return { ...plan, ...listingPlan, skipNotes, warnings, lines }
 }
 
 /** Plans only stock corrections, so that applying the plan can't undo what others change in the meantime. */
@@ -159,7 +168,7 @@ export function planStockCount(
 
   const skipNotes = formatCompleteNotes(unknownProducts)
   const lines = [...formatImportNotes(notes), ...skipNotes]
-  const nothingElse = { changes: [], gone: [], listings: [], downloads: [], uncountedSkus: 0 }
+  const nothingElse = { changes: [], gone: [], listings: [], downloads: [], warnings: [], uncountedSkus: 0 }
   return { ...nothingElse, counts, matchCount: matches.size, skipNotes, lines }
 }
 

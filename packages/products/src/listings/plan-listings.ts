@@ -4,6 +4,7 @@ import { markdownToHtml } from '../descriptions/markdown.ts'
 import { toMultiline, toSingleLine } from '../model/cell-values.ts'
 import type { ImportedListing, ListingDetails, ListingPlan, PlannedListing, ShopListing } from '../model/types.ts'
 import { type ImportNote, quoteValue } from '../model/validation.ts'
+import { findClearedFields } from './cleared-fields.ts'
 import { getCategoryName } from './details.ts'
 import { ListingIdAllocator } from './ids.ts'
 import { detailFields, hasSameOptionNames, matchListings } from './match-listings.ts'
@@ -70,7 +71,7 @@ export function planListings(
 
     const isTitleAutomatic = followsItsSku && existing.version === 0
     const labels = describeChanges(isTitleAutomatic ? { ...planned, title: existing.title } : planned, existing)
-    if (labels.length > 0) listings.push(planned)
+    if (labels.length > 0 || findClearedFields(planned).length > 0) listings.push(planned)
     for (const label of labels) notes.push([label, quoteValue(existing.title)])
   }
 
@@ -162,8 +163,11 @@ function chooseOptions(imported: ImportedListing, existing: ShopListing): Planne
   return isUnchanged ? existing.options.map(({ name, values }) => ({ name, values: [...values] })) : options
 }
 
+/** Cleared fields are left out, because they get a warning instead. */
 function describeChanges(planned: PlannedListing, existing: ShopListing): string[] {
-  const labels: string[] = detailFields.filter(field => field in planned).map(field => detailLabels[field])
+  const clearedFields = new Set<string>(findClearedFields(planned))
+  const newFields = detailFields.filter(field => field in planned && !clearedFields.has(field))
+  const labels: string[] = newFields.map(field => detailLabels[field])
   const getImageId = ({ image }: Variants[number]) => (image !== undefined && 'id' in image ? image.id : image?.url)
   const currentImages = new Map(existing.variants.map(({ name, image }) => [name, image]))
 

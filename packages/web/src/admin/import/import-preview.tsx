@@ -19,8 +19,8 @@ import { Figures, Notice, PageHeader } from '../ui/layout.tsx'
 import { isParseError } from '../ui/number-input.ts'
 import { fetchProductsAndListings, type ProductsAndListings } from './catalog.ts'
 import { ColumnMapping } from './column-mapping.tsx'
-import { buildPreviewRows, type PreviewRow } from './preview-rows.ts'
-import { PreviewTable } from './preview-table.tsx'
+import { buildCountRows, buildPreviewRows, type PreviewRow } from './preview-rows.ts'
+import { CountTable, PreviewTable } from './preview-table.tsx'
 import { runImport } from './run-import.ts'
 import { parseStartingQuantity, StartingQuantity } from './starting-quantity.tsx'
 import { keptOptions, parseUpload, rememberColumnRoles, type Upload } from './upload.ts'
@@ -92,6 +92,10 @@ function Review({ upload, loaded, reload }: { upload: Upload; loaded: LoadedCata
     [file, catalog, choices, quantity],
   )
 
+  const countRows = useMemo(() => buildCountRows(plan, catalog.products), [plan, catalog])
+  // Next to other changes, quantities that won't be imported would look like part of the import.
+  const showsCounts = countRows.length > 0 && (choices.shouldImportStock || rows.length === 0)
+
   const notes = [...plan.skipNotes, ...file.notes]
   const counts = choices.shouldImportStock ? plan.counts : []
   const changedNames = new Set(
@@ -127,7 +131,11 @@ function Review({ upload, loaded, reload }: { upload: Upload; loaded: LoadedCata
             variant="primary"
             disabled={isBusy || (plan.uncountedSkus > 0 && isParseError(quantity))}
             onClick={() => run(confirm)}
-            label={t('Import {count} products', { count: productCount })}
+            label={
+              file.stockCount === null
+                ? t('Import {count} products', { count: productCount })
+                : t('Import {count} quantities', { count: productCount })
+            }
           />
         )}
       </PageHeader>
@@ -144,6 +152,11 @@ function Review({ upload, loaded, reload }: { upload: Upload; loaded: LoadedCata
         {file.warnings.length > 0 && (
           <Notice title={t('Check which products go on sale')}>
             <MessageList messages={file.warnings} />
+          </Notice>
+        )}
+        {plan.warnings.length > 0 && (
+          <Notice title={t('Check these changes')}>
+            <MessageList messages={plan.warnings} />
           </Notice>
         )}
         {plan.uncountedSkus > 0 && (
@@ -163,6 +176,7 @@ function Review({ upload, loaded, reload }: { upload: Upload; loaded: LoadedCata
             hasProblems={isEmpty(file) || file.stockHint !== null}
           />
         )}
+        {showsCounts && <CountTable rows={countRows} />}
         {rows.length > 0 && <PreviewTable rows={rows} />}
         {notes.length > 0 && (
           <Notice isNeutral title={t('Notes on this file')}>

@@ -1,6 +1,7 @@
 import type { ImageFailure } from '@bazaar/products/apply'
 import { t } from '../../shared/i18n.ts'
 import { useShowMore } from '../../shared/ui/components.tsx'
+import { ShortageNotices } from '../orders/shortage-notices.tsx'
 import { capitalize, formatInteger } from '../state/format.ts'
 import { buildHref } from '../state/router.ts'
 import { isOwner, shopInfo, userCan } from '../state/shop-info.ts'
@@ -63,7 +64,7 @@ export function ImportOutcome({ run }: { run: EndedImport }) {
   }
 
   const { result, productCount, skippedImageCount } = run
-  const { rejections, imageCount, imageFailures } = result
+  const { rejections, shortages, imageCount, imageFailures } = result
   const isIncomplete = rejections.length + imageFailures.length + skippedImageCount > 0
   const summary = [
     rejections.length === 0 && t('{count} products saved.', { count: productCount }),
@@ -79,6 +80,7 @@ export function ImportOutcome({ run }: { run: EndedImport }) {
       />
       <div class="stack">
         <NextSteps />
+        {shortages.size > 0 && <ShortageNotices shortages={shortages} />}
         {rejections.length > 0 && <Rejections messages={rejections} />}
         {imageFailures.length > 0 && <ImageFailures failures={imageFailures} />}
         {isIncomplete && (

@@ -1,5 +1,5 @@
 import type { Product } from '@bazaar/contract'
-import type { ImportPlan, PlannedListing } from '@bazaar/products'
+import { type ImportPlan, limitCountToAvailable, type PlannedListing } from '@bazaar/products'
 
 /** A product as the seller thinks of it: a listing with all of its variants, or a SKU by itself. */
 export interface PreviewRow {
@@ -59,3 +59,24 @@ export function buildPreviewRows(plan: ImportPlan, shopProducts: readonly Produc
 
 const byLargestChange = (a: PriceChange | null, b: PriceChange | null): number =>
   Math.abs(b?.ratio ?? 0) - Math.abs(a?.ratio ?? 0)
+
+export interface CountRow {
+  product: Product
+  seen: number
+  counted: number
+  /** Whether open orders need more units than were counted. */
+  isShort: boolean
+}
+
+/** Lists a plan's stock corrections. Short counts come first, and then the largest differences. */
+export function buildCountRows({ counts }: ImportPlan, shopProducts: readonly Product[]): CountRow[] {
+  const existing = new Map(shopProducts.map(product => [product.name, product]))
+  const rows = counts.flatMap(({ name, counted, seen }) => {
+    const product = existing.get(name)
+    if (product === undefined) return []
+    return { product, seen, counted, isShort: limitCountToAvailable(counted, seen, product.quantity).shortage > 0 }
+  })
+
+  const getSize = ({ counted, seen }: CountRow) => Math.abs(counted - seen)
+  return rows.sort((a, b) => Number(b.isShort) - Number(a.isShort) || getSize(b) - getSize(a))
+}

@@ -1,33 +1,60 @@
-import type { PlannedListing } from '@bazaar/products'
+import { describeClearedFields, type PlannedListing } from '@bazaar/products'
+import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
-import { formatCurrency, formatInteger, formatSignedInteger } from '../state/format.ts'
+import { capitalize, formatCurrency, formatInteger, formatSignedInteger } from '../state/format.ts'
 import { Button } from '../ui/button.tsx'
 import { Badge } from '../ui/layout.tsx'
-import type { PreviewRow } from './preview-rows.ts'
+import { ProductTitle } from '../ui/product-search.tsx'
+import type { CountRow, PreviewRow } from './preview-rows.ts'
 
 const initialRowCount = 10
 const additionalRowCount = 200
 
-export function PreviewTable({ rows }: { rows: readonly PreviewRow[] }) {
+export const PreviewTable = ({ rows }: { rows: readonly PreviewRow[] }) => (
+  <ChangeTable
+    label={t('Changes')}
+    headings={[t('Price'), t('Stock')]}
+    rows={rows}
+    renderRow={row => <ChangeRow key={row.key} row={row} />}
+  />
+)
+
+export const CountTable = ({ rows }: { rows: readonly CountRow[] }) => (
+  <ChangeTable
+    label={t('Stock')}
+    headings={[t('Expected'), t('Counted'), t('Difference')]}
+    rows={rows}
+    renderRow={row => <CountChangeRow key={row.product.name} row={row} />}
+  />
+)
+
+interface ChangeTableProps<Row> {
+  label: string
+  /** For the columns of numbers, which follow the product. */
+  headings: readonly string[]
+  rows: readonly Row[]
+  renderRow: (row: Row) => ComponentChildren
+}
+
+function ChangeTable<Row>({ label, headings, rows, renderRow }: ChangeTableProps<Row>) {
   const [limit, setLimit] = useState(initialRowCount)
   const hiddenCount = Math.max(0, rows.length - limit)
 
   return (
     <section class="card import-changes">
-      <table aria-label={t('Changes')}>
+      <table aria-label={label}>
         <thead>
           <tr>
             <th>{t('Product')}</th>
-            <th class="money">{t('Price')}</th>
-            <th class="money">{t('Stock')}</th>
+            {headings.map(heading => (
+              <th key={heading} class="money">
+                {heading}
+              </th>
+            ))}
           </tr>
         </thead>
-        <tbody>
-          {rows.slice(0, limit).map(row => (
-            <ChangeRow key={row.key} row={row} />
-          ))}
-        </tbody>
+        <tbody>{rows.slice(0, limit).map(renderRow)}</tbody>
       </table>
       {hiddenCount > 0 && (
         <Button
@@ -36,6 +63,26 @@ export function PreviewTable({ rows }: { rows: readonly PreviewRow[] }) {
         />
       )}
     </section>
+  )
+}
+
+function CountChangeRow({ row: { product, seen, counted, isShort } }: { row: CountRow }) {
+  return (
+    <tr>
+      <th scope="row">
+        <ProductTitle product={product} />
+        {isShort && (
+          <small>
+            <b>{t('Too few for open orders')}</b>
+          </small>
+        )}
+      </th>
+      <td class="money">{formatInteger(seen)}</td>
+      <td class="money">{formatInteger(counted)}</td>
+      <td class="money">
+        <b>{formatSignedInteger(counted - seen)}</b>
+      </td>
+    </tr>
   )
 }
 
@@ -70,6 +117,7 @@ function ListingSummary({ listing }: { listing: PlannedListing }) {
     variants.length > 1 && t('{count} variants', { count: variants.length }),
     images.length > 0 && t('{count} images', { count: images.length }),
     description && t('Description'),
+    ...describeClearedFields(listing).map(capitalize),
   ]
 
   return (

@@ -4,11 +4,9 @@
  */
 import type { ProductChange } from '@bazaar/contract'
 import { maxChangesPerPage } from '@bazaar/contract/api/limits'
+import { shortCountReason } from '@bazaar/products'
 import { apiGet, requestConcurrently } from '../../shared/api.ts'
 import { getProductPath } from './product-api.ts'
-
-/** Stored in the order log, so it must never change. */
-export const shortCountReason = 'Too few for open orders'
 
 /** A short count sells the product out, so a product with thousands of changes since its last count isn't short. */
 const maxOlderPages = 2
