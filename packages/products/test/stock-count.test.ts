@@ -106,7 +106,7 @@ t.test('an empty, invalid, or repeated count leaves the stock alone', async t =>
 
 t.test('other imports still need a price', async t => {
   const message = 'row 1: the file has no price column; add one'
-  await t.rejects(read('SKU,Quantity\nMUG,7', { allowStockCount: false }), { message })
+  await t.rejects(read('SKU,Quantity\nMUG,7', { allowStockCount: false }), { message: /no price column/ })
   await t.rejects(read('SKU,Name\nMUG,Mug'), { message })
   await t.rejects(read('SKU,Price,Preis,Quantity\nMUG,1,2,7'), { message: /could both be the price/ })
 

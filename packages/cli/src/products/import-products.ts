@@ -129,8 +129,15 @@ async function previewImport(shop: ShopConnection, path: string, flags: ImportFl
 async function planFile(shop: ShopConnection, file: ProductFile, flags: ImportFlags): Promise<PreparedImport> {
   const shopListings = (file.stockCount ?? file).listings.length === 0 ? [] : await fetchAllListings(shop)
   const shopProducts = await fetchAllProducts(shop)
-  if (file.stockCount !== null)
-    return { plan: planStockCount(file.stockCount, shopProducts, shopListings), shopListings }
+  if (file.stockCount !== null) {
+    const plan = planStockCount(file.stockCount, shopProducts, shopListings)
+    const { priceHint } = file.stockCount
+    if (plan.matchCount === 0 && priceHint !== null) {
+      throw new ClusterError('PRODUCTS_UNREADABLE', `the shop has none of these products: ${priceHint}`)
+    }
+
+    return { plan, shopListings }
+  }
 
   const plan = planImport(file.products, shopProducts, {
     counted: flags.counted,

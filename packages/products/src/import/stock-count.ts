@@ -1,22 +1,61 @@
 /** A stock count is a file with quantities but no prices. It corrects the stock, and changes nothing else. */
 import { toSingleLine } from '../model/cell-values.ts'
-import { phrase } from '../model/phrase.ts'
 import type { ImportedListing } from '../model/types.ts'
-import { type ImportedProduct, quoteValue, type RawProduct } from '../model/validation.ts'
+import { describeDuplicate, type ImportedProduct, type RawProduct } from '../model/validation.ts'
+import type { SelectedRow } from '../table/select-rows.ts'
 
 export interface StockCount {
   products: CountedProduct[]
   /** These only tell apart products with the same name, and are never saved. */
   listings: ImportedListing[]
+  sharedSkus: SharedSku[]
+  /** If an unused column may have prices, names it and says how to choose it. */
+  priceHint: string | null
+}
+
+/** A SKU that several rows have. In an export, their IDs give them different `names`. */
+interface SharedSku {
+  sku: string
+  names: string[]
 }
 
 export type CountedProduct = Pick<ImportedProduct, 'name' | 'title' | 'quantity'>
 
-/** Lets the rows of a stock count pass the same validation as other products. `toStockCount` drops it again. */
+/** Lets the rows of a stock count pass the same validation as other products. `toCountedProduct` drops it. */
 export const unusedPrice = 0
 
-export function toStockCount(products: readonly ImportedProduct[], listings: ImportedListing[]): StockCount {
-  return { products: products.map(({ price: _price, perCustomer: _limit, ...counted }) => counted), listings }
+export function toCountedProduct({ price: _price, perCustomer: _limit, ...counted }: ImportedProduct): CountedProduct {
+  return counted
+}
+
+const getName = ({ name }: RawProduct): string => (typeof name === 'string' ? toSingleLine(name) : '')
+
+/** A product without a SKU is identified by its title and its handle. */
+export function findSharedSkus(products: readonly RawProduct[], rows: readonly SelectedRow[]): SharedSku[] {
+  const byKey = new Map<string, SharedSku>()
+
+  for (const [index, { row, title, group }] of rows.entries()) {
+    const sku = toSingleLine(row.get('sku') || title)
+    const key = row.get('sku') === '' ? `${sku}\n${group.handle}` : sku
+    const shared = byKey.get(key) ?? { sku, names: [] }
+    shared.names.push(getName(products[index] as RawProduct))
+    byKey.set(key, shared)
+  }
+
+  // Rows that all have the same name are left to `flagRepeatedCounts`.
+  return [...byKey.values()].filter(({ names }) => new Set(names).size > 1)
+}
+
+/**
+ * Rows that share a SKU may be one product on two shelves, unless the shop has a product for each of them. Returns the
+ * SKUs that stay in doubt, by the names of their rows.
+ */
+export function findDoubtfulSkus(
+  sharedSkus: readonly SharedSku[],
+  matchedNames: ReadonlySet<string>,
+): Map<string, string> {
+  const doubtful = sharedSkus.filter(({ names }) => !names.every(name => matchedNames.has(name)))
+  return new Map(doubtful.flatMap(({ sku, names }) => names.map(name => [name, sku])))
 }
 
 /**
@@ -24,7 +63,6 @@ export function toStockCount(products: readonly ImportedProduct[], listings: Imp
  * later rows, and this adds an error to the first.
  */
 export function flagRepeatedCounts(products: readonly RawProduct[]): RawProduct[] {
-  const getName = ({ name }: RawProduct) => (typeof name === 'string' ? toSingleLine(name) : '')
   const byName = Map.groupBy(products, getName)
 
   return products.map(product => {
@@ -32,10 +70,6 @@ export function flagRepeatedCounts(products: readonly RawProduct[]): RawProduct[
     const [first, second] = byName.get(name) ?? []
     if (name === '' || product !== first || second === undefined) return product
 
-    const values = { name: quoteValue(name), earlier: second.location }
-    return {
-      ...product,
-      rowError: product.rowError ?? phrase('{name} is also in {earlier}; remove one of them', values),
-    }
+    return { ...product, rowError: product.rowError ?? describeDuplicate(name, second) }
   })
 }

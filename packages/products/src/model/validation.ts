@@ -11,6 +11,8 @@ export interface RawProduct {
   rowError: string | null
   /** Drafts are often unfinished, so one with an error is skipped instead of stopping the import. */
   isDraft?: boolean
+  /** What to do if another row has the same name, instead of removing one. */
+  duplicateFix?: string | null
   name: unknown
   /** The text that customers see instead of the name. If there is no title, they see the name. */
   title: unknown
@@ -57,12 +59,7 @@ export function validateProducts(rawProducts: readonly RawProduct[], decimals: n
   for (const [index, { raw, product }] of entries.entries()) {
     const errors = findErrors(raw, product, decimals)
     const first = firstByName.get(product.name) ?? raw
-    if (first !== raw && product.name !== '') {
-      const earlier = first.location
-      errors.push(
-        phrase('{name} is also in {earlier}; remove one of them', { name: quoteValue(product.name), earlier }),
-      )
-    }
+    if (first !== raw && product.name !== '') errors.push(describeDuplicate(product.name, first))
 
     if (errors.length === 0) result.products.set(index, product)
     else if (raw.isDraft) result.skippedDrafts.push([phrase('drafts skipped'), `${raw.location} (${errors[0]})`])
@@ -70,6 +67,11 @@ export function validateProducts(rawProducts: readonly RawProduct[], decimals: n
   }
 
   return result
+}
+
+export function describeDuplicate(name: string, other: RawProduct): string {
+  const fix = other.duplicateFix ?? phrase('remove one of them')
+  return phrase('{name} is also in {earlier}; {fix}', { name: quoteValue(name), earlier: other.location, fix })
 }
 
 /** Whether a product has no error of its own, whatever the other rows hold. */
@@ -201,6 +203,8 @@ export function formatTruncatedList(items: readonly string[], maxItems = maxList
   const more = items.length - maxItems
   return more > 0 ? `${list} ${phrase('and {more} more', { more })}` : list
 }
+
+export const quoteValues = (values: readonly string[]): string => formatTruncatedList(values.map(quoteValue))
 
 export type ImportNote = readonly [label: string, item: string]
 

@@ -6,7 +6,7 @@ import { currencyCodes, parseAmount } from '../model/amount.ts'
 import { parseWholeNumber } from '../model/cell-values.ts'
 import { findUnknownColumns, type HeaderMapping } from './columns.ts'
 import { anyOf, normalizeHeader } from './export-formats.ts'
-import { splitPriceCell, taxRatePattern, withoutTax, withTax } from './tax-words.ts'
+import { splitPriceCell, taxHeadingPattern, taxRatePattern, withoutTax, withTax } from './tax-words.ts'
 
 /** Also limits how long the patterns can backtrack. */
 const maxHeadingLetters = 48
@@ -55,8 +55,11 @@ const pricePatterns = [createPricePattern(withTax), createPricePattern(''), netP
 
 /** These only choose the columns to suggest, so a part of the heading is enough. */
 const likelyPatterns = {
-  price: new RegExp(priceNoun),
-  quantity: new RegExp(`${stockNoun}|avail|verfugbar|disponi|beschikba`),
+  price: new RegExp(`${priceNoun}|^(?:rrp|msrp|uvp|${withTax}|${withoutTax})$`),
+  quantity: new RegExp(
+    anyOf(`${stockNoun} avail verfugbar disponi beschikba (?<!dis|ac)count(?!r|y|er) inventur anzahl
+    gezahlt ^zahlung$ comptage recuento conteo conteggio contagem ^telling`),
+  ),
 }
 
 /** Numbers that aren't worth suggesting: costs, thresholds, forecasts, measurements, and codes. */
@@ -64,7 +67,7 @@ const otherNumberPattern = new RegExp(
   anyOf(`cost kost cout custo(?!m) revient einstand purchas buy wholesale supplier fournisseur einkauf ^ek achat compra
     acquisto inkoop ^m(?:in|ax|oq) m(?:ini?|ax)$ minim maxim ^low order alert safety sicherheit securit segur sicurezz
     veiligheid melde target ^soll forecast expected projected prognos prev[iu] pronost aterme virtu verwacht incoming
-    reserv sold value weight gewicht poids peso year code ^id id$ ${standardPrice}`),
+    committed unavailable reserv sold value weight gewicht poids peso year code ^id id$ ${standardPrice}`),
 )
 
 const isCurrency = (word: string): boolean => currencyCodes.has(word) || /^(?:euros?|eur|usd|gbp|\p{Sc})$/iu.test(word)
@@ -76,7 +79,7 @@ function toLetters(heading: string): string {
 }
 
 /** Such as another price, or the stock's value. */
-function isMoneyHeading(heading = ''): boolean {
+export function isMoneyHeading(heading = ''): boolean {
   const letters = toLetters(heading)
   const isPrice = likelyPatterns.price.test(letters) && !likelyPatterns.quantity.test(letters)
   return isPrice || (heading.match(/\p{L}+|\p{Sc}/gu) ?? []).some(isCurrency)
@@ -114,37 +117,37 @@ const countedPattern = new RegExp(
   `^${stockNoun}?${anyOf('counted physicalcount gezahlte?r? comptee? contad[oa] contat[oa] getelde?')}${stockNoun}?$`,
 )
 
-/** Chooses the column with the quantities of a stock count, unless the owner has. */
-export function mapCountHeading(
-  headers: readonly string[],
-  dataRows: readonly string[][],
-  mapping: HeaderMapping,
-): void {
-  if (mapping.overriddenFields.has('quantity')) return
+export const isCountedHeading = (heading: string): boolean => countedPattern.test(toLetters(heading))
 
-  const findMatches = (pattern: RegExp) =>
-    findUnknownColumns(headers, mapping).filter(column => pattern.test(toLetters(headers[column] ?? '')))
+export const isStockHeading = (heading: string): boolean => stockPattern.test(toLetters(heading))
 
-  const counted = findMatches(countedPattern)
-  const matches = counted.length > 0 ? counted : findMatches(/^count$/)
-  if (matches.length === 1) mapping.columns.quantity = matches
-  mapLongHeading('quantity', headers, dataRows, mapping)
+/** Whether a heading suggests a number of units, as `Available` and `New quantity` do. */
+export function isLikelyCountHeading(heading: string): boolean {
+  const letters = toLetters(heading)
+  if (likelyPatterns.price.test(letters) || isMoneyHeading(heading) || isOtherNumberHeading(heading)) return false
+  return likelyPatterns.quantity.test(letters) || countedPattern.test(letters)
+}
+
+function isOtherNumberHeading(heading: string): boolean {
+  const letters = toLetters(heading)
+  const isPercentage = heading.replace(taxRatePattern, '').includes('%')
+  return isPercentage || taxHeadingPattern.test(letters) || otherNumberPattern.test(letters)
 }
 
 /** Narrows the headings of numeric columns to those that the owner most likely means. */
 export function pickLikelyHeadings(field: 'price' | 'quantity', headings: readonly string[]): string[] {
-  const possible = headings.filter(heading => !otherNumberPattern.test(toLetters(heading)))
+  const possible = headings.filter(heading => !isOtherNumberHeading(heading))
   const likely = possible.filter(heading => likelyPatterns[field].test(toLetters(heading)))
   return likely.length > 0 ? likely : possible
 }
 
-/** Lists the unused columns that may hold the stock of a spreadsheet in which none was recognized. */
-export function findLikelyStockHeadings(
+/** Lists the unused columns that may hold the stock of a table in which none was recognized. */
+export function findStockCandidates(
   headers: readonly string[],
   dataRows: readonly string[][],
   mapping: HeaderMapping,
 ): string[] {
-  if (mapping.columns.quantity.length > 0 || mapping.format !== 'spreadsheet') return []
+  if (mapping.columns.quantity.length > 0) return []
 
   const headings = findUnknownColumns(headers, mapping)
     .filter(column => holdsMostly(dataRows, column, text => parseWholeNumber(text) <= maxLikelyStock))

@@ -6,24 +6,25 @@ import {
   normalizeKeyword,
   splitWooCommerceList,
 } from '../model/cell-values.ts'
-import { fieldLabels, phrase } from '../model/phrase.ts'
-import { formatTruncatedList, type ImportNote, quoteValue } from '../model/validation.ts'
+import { phrase } from '../model/phrase.ts'
+import { type ImportNote, quoteValue } from '../model/validation.ts'
 import {
   type ColumnIndexes,
   type ColumnOverrides,
   describeColumns,
   type FileColumn,
-  formatColumnHint,
   type HeaderMapping,
   mapHeaders,
   ProductFileError,
   type SavedColumnMappings,
 } from './columns.ts'
+import { findColumnWarnings, type MappedTable, mapCountHeading, mapInventoryColumns } from './count-columns.ts'
 import { decodeHtmlEntities, type Sheet, unescapeSpreadsheetText } from './csv.ts'
 import type { ProductField } from './export-formats.ts'
 import { mapExportIds } from './export-ids.ts'
 import { assertKnownLayout, mapTranslatedWooCommerce } from './layouts.ts'
-import { findLikelyStockHeadings, mapCountHeading, mapLongHeading, pickLikelyHeadings } from './long-headings.ts'
+import { findStockCandidates, mapLongHeading } from './long-headings.ts'
+import { describeMissingColumn, findPriceCandidates } from './missing-columns.ts'
 import { splitPriceCell } from './tax-words.ts'
 import { mapYesNoColumns } from './yes-no-columns.ts'
 
@@ -61,6 +62,10 @@ export interface ProductTable extends HeaderMapping {
   isStockInferred: boolean
   /** The unused columns that may have the stock, if none was recognized. */
   likelyStockHeadings: string[]
+  /** The unused columns that may have prices, if the table is read as a stock count. */
+  likelyPriceHeadings: string[]
+  /** Names the columns that could be read in another way. */
+  columnWarnings: string[]
   /** Names what may hold products, but isn't part of the table, such as a workbook's other sheets. */
   outsideNotes: ImportNote[]
 }
@@ -140,7 +145,7 @@ function searchSheets(
 
         const mapping = mapHeaders(cells, overrides, savedMappings)
         if (goal === 'inferred price') mapLongHeading('price', cells, dataRows, mapping)
-        if (isStockCount) mapCountHeading(cells, dataRows, mapping)
+        const replacedColumns = isStockCount ? mapCountHeading(cells, dataRows, mapping) : []
 
         const { columns, format } = mapping
         const isFromWooCommerce =
@@ -152,9 +157,7 @@ function searchSheets(
           const inspected = readTopRows(sheet, maxInspectedRows)
           const allRows = inspected.topRows.slice(index + 1)
           assertKnownLayout(cells, allRows)
-          mapYesNoColumns(cells, allRows, mapping)
-          const isStockInferred = mapLongHeading('quantity', cells, allRows, mapping)
-          const likelyStockHeadings = findLikelyStockHeadings(cells, allRows, mapping)
+          const stock = mapStockColumns({ headers: cells, dataRows: allRows, mapping, isStockCount, replacedColumns })
 
           const fileColumns = describeColumns(cells, columns, allRows)
           assertOverridesExist(fileColumns, overrides)
@@ -166,7 +169,6 @@ function searchSheets(
           const rows = iterateRows(isComplete ? { ...sheet, rows: () => inspected.topRows } : sheet, header)
           const outsideNotes = [...noteSkusAboveHeader(sheet, header, topRows), ...noteOtherSheets(sheets, sheet)]
           const origin = { isFromWooCommerce, hasExportIds, isThirdPartyExport }
-          const stock = { isStockCount, isStockInferred, likelyStockHeadings }
           return { ...mapping, ...origin, ...stock, headers: cells, fileColumns, outsideNotes, rows }
         }
 
@@ -175,9 +177,11 @@ function searchSheets(
         const score = 1000 * Object.values(columns).flat().length + fileColumns.length
         const looksLikeHeader = fileColumns.length >= 2 && !cells.some(cell => parseAmount(cell, null))
         if (looksLikeHeader && score > closest.score) {
-          const field = hasNameColumn ? 'price' : 'title'
-          const getValues = (heading: string) => dataRows.map(row => row[cells.indexOf(heading)] ?? '')
-          closest = { score, error: createMissingColumnError(field, index + 1, fileColumns, getValues) }
+          const message = describeMissingColumn(cells, dataRows, mapping, {
+            row: index + 1,
+            allowStockCount: isStockCount,
+          })
+          closest = { score, error: new MissingColumnError(message, fileColumns) }
         }
       }
     } catch (error) {
@@ -189,44 +193,29 @@ function searchSheets(
   throw firstError ?? (closest.score > 0 ? null : syntaxError) ?? closest.error
 }
 
-function createMissingColumnError(
-  field: 'price' | 'title',
-  rowNumber: number,
-  columns: FileColumn[],
-  getValues: (heading: string) => string[],
-): ProductFileError {
-  const unusedHeaders = columns.filter(({ role }) => role === 'not used').map(({ heading }) => heading)
-  if (unusedHeaders.length === 0) {
-    const details = { row: rowNumber, field: fieldLabels[field] }
-    return new MissingColumnError(phrase('row {row}: the file has no {field} column; add one', details), columns)
+type StockFindings = Pick<
+  ProductTable,
+  'isStockCount' | 'isStockInferred' | 'likelyStockHeadings' | 'likelyPriceHeadings' | 'columnWarnings'
+>
+
+/** Adds the remaining columns that say how many units are for sale. Telling them apart takes all of the rows. */
+function mapStockColumns(table: MappedTable): StockFindings {
+  const { headers, dataRows, mapping, isStockCount } = table
+
+  mapYesNoColumns(headers, dataRows, mapping)
+  // A count hides nothing. Skipping a row for its 0 under `Available` would leave that product on sale.
+  if (isStockCount) mapping.columns.shown = []
+
+  const isStockInferred = mapLongHeading('quantity', headers, dataRows, mapping)
+  mapInventoryColumns(table)
+
+  return {
+    isStockCount,
+    isStockInferred,
+    likelyStockHeadings: mapping.format === 'spreadsheet' ? findStockCandidates(headers, dataRows, mapping) : [],
+    likelyPriceHeadings: isStockCount ? findPriceCandidates(headers, dataRows, mapping) : [],
+    columnWarnings: findColumnWarnings(table),
   }
-
-  const fitting = unusedHeaders.filter(heading => valuesFit(field, getValues(heading)))
-  const candidates = field === 'price' ? pickLikelyHeadings(field, fitting) : fitting
-  const hint = formatColumnHint(candidates, field)
-  const choices = { candidates: formatTruncatedList(candidates.map(quoteValue)), hint }
-
-  const message = phrase('row {row}: no {field} column found among {unused}; {fix}', {
-    row: rowNumber,
-    field: fieldLabels[field],
-    unused: formatTruncatedList(unusedHeaders.map(quoteValue)),
-    fix: candidates.length > 1 ? phrase('the values fit in {candidates}; {hint}', choices) : hint,
-  })
-
-  return new MissingColumnError(message, columns)
-}
-
-/** Whether most of a column's values could be prices or titles. A column of only zeros and ones is a yes or no. */
-function valuesFit(field: 'price' | 'title', cells: readonly string[]): boolean {
-  const values = cells.filter(text => text !== '')
-  const isAmount = (text: string) => parseAmount(splitPriceCell(text).amount, null) !== null
-  if (field === 'price') {
-    const isYesOrNo = values.length > 1 && values.every(text => /^'?-?[01]$/.test(text))
-    return !isYesOrNo && values.filter(isAmount).length > values.length / 2
-  }
-
-  const titles = values.filter(text => /\p{L}/u.test(text) && !isAmount(text) && !/^https?:|[<\n]/.test(text))
-  return titles.length > values.length / 2 && (values.length === 1 || new Set(titles).size > 1)
 }
 
 /**
@@ -299,7 +288,11 @@ function createRow(
     const value = isEscaped || field === 'attribute' ? decodeWooCommerceCommas(text) : text
     return isPrice ? splitPriceCell(value).amount : value
   }
-  const getAll = (field: ProductField) => columns[field].map(column => readCell(field, column))
+
+  // A filled `On hand (new)` replaces `On hand (current)`.
+  const hasNewQuantity = columns.newQuantity.some(column => cells[column])
+  const getColumns = (field: ProductField) => columns[field === 'quantity' && hasNewQuantity ? 'newQuantity' : field]
+  const getAll = (field: ProductField) => getColumns(field).map(column => readCell(field, column))
 
   return {
     row: index + 1,

@@ -15,6 +15,14 @@ export const withoutTax = anyOf(`(?:exc?|e[xs][ck]l(?:uding|usive(?:of)?|usief)?
 
 export const taxRatePattern = /\d[\d.,]{0,4} ?%/
 
+const rateWord = anyOf(`rate class percent(?:age)? pct sales satz klasse schlussel prozent taux tipo tasa aliquota taxa
+  tarief de di in #`)
+
+/** Matches a normalized heading such as `VAT rate`, but not `Incl. VAT`, which may be a price. */
+export const taxHeadingPattern = new RegExp(
+  `^${rateWord}*(?:${tax}|umsatzsteuer|taxe|impuesto|impost[ao])${rateWord}*$`,
+)
+
 // Beside an amount, shorter forms are clear too, such as `excl.` and `c/ IVA`. They aren't enough to choose a column.
 const shortTax = anyOf(`${tax} imp(?:uesto|ost[aeo])? tass?a umsatzsteuer ges(?:etzl)?mwst`)
 const included = anyOf('inc in[ck]l(?:uded|usive|usief|us[aeo]?s?|uid[ao]s?)? comprises? compres[ae] inbegrepen')

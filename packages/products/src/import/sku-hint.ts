@@ -1,0 +1,47 @@
+import { maxNameLength } from '@bazaar/contract/api/limits'
+import { toSingleLine } from '../model/cell-values.ts'
+import { phrase } from '../model/phrase.ts'
+import { quoteValues, type RawProduct } from '../model/validation.ts'
+import { findUnknownColumns, formatColumnHint } from '../table/columns.ts'
+import { normalizeHeader } from '../table/export-formats.ts'
+import type { SelectedRow } from '../table/select-rows.ts'
+import type { ProductTable } from '../table/table.ts'
+
+const codeHeadingPattern = /[ck]od|sku|^ref|^art|^n[or]?$|num[bm]?er|^(?:ean|upc|gtin|isbn|plu|mpn)/
+
+/** Under another heading, only values such as `A-17` or `10442` pass for SKUs, and no weights, costs, or remarks. */
+const codePattern = /^(?:\p{L}\S*\d\S*|\p{Lu}+[-_]\S+|\d{4,})$/u
+
+/** One product in two places is still one product. */
+const placeHeadingPattern = /location|shelf|^bin|warehouse|lager|regal/
+
+/** If a file without SKUs repeats a name, proposes the unused columns that tell its rows apart. */
+export function findSkuHint(
+  table: ProductTable,
+  products: readonly RawProduct[],
+  rows: readonly SelectedRow[],
+): string | null {
+  if (table.columns.sku.length > 0) return null
+
+  const byName = Map.groupBy(rows, (_, index) => toSingleLine(String(products[index]?.name)))
+  const namesakes = [...byName].flatMap(([name, group]) => (name !== '' && group.length > 1 ? group : []))
+  if (namesakes.length === 0) return null
+
+  const getName = (column: number) => normalizeHeader(table.headers[column] ?? '')
+  const getValues = (column: number) => rows.map(({ row }) => row.getCell(column)).filter(text => text !== '')
+  const distinct = findUnknownColumns(table.headers, table)
+    .filter(column => !placeHeadingPattern.test(getName(column)))
+    .filter(column => namesakes.every(({ row }) => row.getCell(column) !== ''))
+    .filter(column => new Set(getValues(column)).size === getValues(column).length)
+
+  const isCode = (text: string) => text.length <= maxNameLength && codePattern.test(text)
+  const named = distinct.filter(column => codeHeadingPattern.test(getName(column)))
+  const candidates = named.length > 0 ? named : distinct.filter(column => getValues(column).every(isCode))
+  if (candidates.length === 0) return null
+
+  const headings = candidates.map(column => table.headers[column] ?? '')
+  return phrase('if the SKUs are in {candidates}, {hint}', {
+    candidates: quoteValues(headings),
+    hint: formatColumnHint(headings, 'SKU'),
+  })
+}

@@ -1,0 +1,153 @@
+/** Chooses the columns that make up a count, and warns where the file could be read in another way. */
+import { noPattern, parseWholeNumber, yesPattern } from '../model/cell-values.ts'
+import { phrase } from '../model/phrase.ts'
+import { quoteValues } from '../model/validation.ts'
+import { findUnknownColumns, formatColumnHint, type HeaderMapping } from './columns.ts'
+import { normalizeHeader } from './export-formats.ts'
+import { isCountedHeading, isLikelyCountHeading, isStockHeading, mapLongHeading } from './long-headings.ts'
+import { findPriceCandidates, holdsMoney } from './missing-columns.ts'
+
+const onHandPattern = /^onhand(?:current|new|noteditable)?$/
+
+/** In Shopify's inventory, the units on hand include those that are sold or set aside. */
+const withheldPattern = /^(?:committed|unavailable)(?:noteditable)?$/
+
+/** Chooses the column with the quantities of a stock count, unless the owner has. Returns the columns it replaced. */
+export function mapCountHeading(
+  headers: readonly string[],
+  dataRows: readonly string[][],
+  mapping: HeaderMapping,
+): number[] {
+  const { columns, overriddenFields, rememberedColumns } = mapping
+
+  // A heading such as `Stock` is recognized anyway, so an owner who chose it earlier preferred it to another column.
+  const wasPreferred = (column: number) => rememberedColumns.includes(column) && isStockHeading(headers[column] ?? '')
+  if (overriddenFields.has('quantity') || columns.quantity.some(wasPreferred)) return []
+
+  const unknown = findUnknownColumns(headers, mapping)
+  const counted = unknown.filter(column => isCountedHeading(headers[column] ?? ''))
+  const matches = counted.length > 0 ? counted : filterByHeading(unknown, headers, /^count$/)
+  if (matches.length !== 1) {
+    mapLongHeading('quantity', headers, dataRows, mapping)
+    return []
+  }
+
+  const replaced = columns.quantity
+  columns.quantity = matches
+  return replaced
+}
+
+export interface MappedTable {
+  headers: readonly string[]
+  dataRows: readonly string[][]
+  mapping: HeaderMapping
+  isStockCount: boolean
+  /** The recognized stock columns that one such as `Counted` has replaced. */
+  replacedColumns: readonly number[]
+}
+
+/** Adds the columns that correct `On hand`. A quantity column that the owner chose is taken as it is. */
+export function mapInventoryColumns(table: MappedTable): void {
+  const { headers, mapping, isStockCount, replacedColumns } = table
+  const { columns, overriddenFields, rememberedColumns } = mapping
+  if (overriddenFields.has('quantity') || columns.quantity.some(column => rememberedColumns.includes(column))) return
+
+  const hasOnHand = (candidates: readonly number[]) => filterByHeading(candidates, headers, onHandPattern).length > 0
+  if (hasOnHand(columns.quantity)) {
+    columns.newQuantity = filterByHeading(findUnknownColumns(headers, mapping), headers, /^onhandnew$/)
+  }
+  if (isStockCount && hasOnHand([...columns.quantity, ...replacedColumns])) columns.withheld = findWithheld(table)
+}
+
+export function findColumnWarnings(table: MappedTable): string[] {
+  const checks = table.isStockCount
+    ? [checkWithheldUnits, checkOtherCounts, checkUnusedPrices]
+    : [checkWithheldUnits, checkRememberedPrice]
+  return checks.flatMap(check => check(table) ?? [])
+}
+
+function checkWithheldUnits(table: MappedTable): string | null {
+  const { columns, overriddenFields } = table.mapping
+  const isSubtracted = columns.withheld.length > 0
+  const withheld = isSubtracted ? columns.withheld : findWithheld(table)
+  if (!withheld.some(column => getValues(table, column).some(text => parseWholeNumber(text) > 0))) return null
+
+  const filled = [...columns.newQuantity, ...columns.quantity].filter(column => holdsCount(table, column))
+  const headings = getHeadings(table, filled)
+  const values = { used: quoteValues(headings), withheld: quoteValues(getHeadings(table, withheld)) }
+  if (isSubtracted) return phrase("the units in {withheld} can't be sold, so they are subtracted from {used}", values)
+
+  if (overriddenFields.has('quantity') || headings.every(heading => /available/i.test(heading))) return null
+  return phrase("{used} is taken as it is, and may include the units in {withheld}, which can't be sold", values)
+}
+
+function checkOtherCounts(table: MappedTable): string | null {
+  const { headers, mapping, replacedColumns } = table
+  const { columns, overriddenFields, ignoredColumns } = mapping
+  if (overriddenFields.has('quantity')) return null
+
+  // What remains of `On hand` after the subtraction is `Available`, so that column is no other reading.
+  const isRemainder = (heading: string) => columns.withheld.length > 0 && /^available/i.test(heading)
+  // Version 1.7 advised ignoring `On hand (new)`, and that choice is remembered.
+  const unused = [...findUnknownColumns(headers, mapping), ...filterByHeading(ignoredColumns, headers, /^onhandnew$/)]
+  const candidates = unused
+    .filter(column => replacedColumns.includes(column) || isLikelyCountHeading(headers[column] ?? ''))
+    .filter(column => holdsCount(table, column))
+  const others = getHeadings(table, candidates).filter(heading => !isRemainder(heading))
+  if (others.length === 0) return null
+
+  return phrase('the stock is read from {used}, but may be in {others}; if so, {hint}', {
+    used: quoteValues(getHeadings(table, columns.quantity)),
+    others: quoteValues(others),
+    hint: formatColumnHint(others, 'quantity'),
+  })
+}
+
+function checkUnusedPrices({ headers, dataRows, mapping }: MappedTable): string | null {
+  const candidates = findPriceCandidates(headers, dataRows, mapping)
+  return formatPriceHint(candidates.filter(heading => holdsMoney(heading, headers, dataRows)))
+}
+
+export function formatPriceHint(candidates: readonly string[]): string | null {
+  if (candidates.length === 0) return null
+
+  return phrase('the file is read as a stock count, but may have prices in {candidates}; if so, {hint}', {
+    candidates: quoteValues(candidates),
+    hint: formatColumnHint(candidates, 'price'),
+  })
+}
+
+function checkRememberedPrice(table: MappedTable): string | null {
+  const { columns, rememberedColumns } = table.mapping
+  const remembered = columns.price.filter(column => rememberedColumns.includes(column))
+  const headings = getHeadings(table, remembered).filter(isLikelyCountHeading)
+  if (headings.length === 0) return null
+
+  return phrase('an earlier choice makes {heading} the price, but it may be the stock; if so, {hint}', {
+    heading: quoteValues(headings),
+    hint: formatColumnHint(headings, 'quantity'),
+  })
+}
+
+/** In a handmade list, `Unavailable` may hold a yes or no instead of units. */
+function findWithheld(table: MappedTable): number[] {
+  const isAnswer = (text: string) => !/\d/.test(text) && (yesPattern.test(text) || noPattern.test(text))
+  const named = filterByHeading(findUnknownColumns(table.headers, table.mapping), table.headers, withheldPattern)
+  return named.filter(column => !getValues(table, column).every(isAnswer))
+}
+
+function filterByHeading(columns: readonly number[], headers: readonly string[], pattern: RegExp): number[] {
+  return columns.filter(column => pattern.test(normalizeHeader(headers[column] ?? '')))
+}
+
+function holdsCount(table: MappedTable, column: number): boolean {
+  return getValues(table, column).some(text => !Number.isNaN(parseWholeNumber(text)))
+}
+
+function getHeadings({ headers }: MappedTable, columns: readonly number[]): string[] {
+  return columns.map(column => headers[column] ?? '')
+}
+
+function getValues({ dataRows }: MappedTable, column: number): string[] {
+  return dataRows.map(cells => cells[column] ?? '').filter(text => text !== '')
+}

@@ -1,0 +1,99 @@
+/** Says which column a table lacks. The owner's choice is remembered, so a count is never proposed as the price. */
+import { parseAmount } from '../model/amount.ts'
+import { fieldLabels, phrase } from '../model/phrase.ts'
+import { quoteValues } from '../model/validation.ts'
+import { formatColumnHint, type HeaderMapping } from './columns.ts'
+import { findStockCandidates, isLikelyCountHeading, isMoneyHeading, pickLikelyHeadings } from './long-headings.ts'
+import { splitPriceCell } from './tax-words.ts'
+
+export function describeMissingColumn(
+  headers: readonly string[],
+  dataRows: readonly string[][],
+  mapping: HeaderMapping,
+  { row, allowStockCount }: { row: number; allowStockCount: boolean },
+): string {
+  const { columns } = mapping
+  const unused = getUnusedHeadings(headers, mapping)
+  const describe = (field: 'title' | 'price' | 'quantity', fix: string) => {
+    const values = { row, field: fieldLabels[field], unused: quoteValues(unused), fix }
+    if (unused.length === 0) return phrase('row {row}: the file has no {field} column; {fix}', values)
+    return phrase('row {row}: no {field} column found among {unused}; {fix}', values)
+  }
+  const advise = (field: 'title' | 'price', candidates: readonly string[]) =>
+    unused.length === 0 ? phrase('add one') : proposeColumns(field, candidates)
+
+  if (columns.title.length + columns.sku.length === 0) {
+    const titles = unused.filter(heading => couldBeTitles(getValues(heading, headers, dataRows)))
+    return describe('title', advise('title', titles))
+  }
+
+  const isMoney = (heading: string) => holdsMoney(heading, headers, dataRows)
+  const prices = findPriceCandidates(headers, dataRows, mapping)
+  const counts = findStockCandidates(headers, dataRows, mapping).filter(
+    heading => isLikelyCountHeading(heading) || !isMoney(heading),
+  )
+  const hasStock = columns.quantity.length > 0 || counts.some(isLikelyCountHeading)
+
+  if (!allowStockCount && hasStock) {
+    return describe('price', addCountedAdvice(prices.length === 0 ? phrase('add one') : advise('price', prices)))
+  }
+  if (!allowStockCount || counts.length === 0 || prices.some(isMoney)) return describe('price', advise('price', prices))
+
+  const hint = proposeColumns('quantity', counts)
+  if (prices.length === 0) return describe('quantity', hint)
+
+  // Whole numbers under an unknown heading could be either.
+  const fix = advise('price', prices)
+  return describe('price', phrase('for a stock count, {hint}; otherwise, {fix}', { hint, fix }))
+}
+
+/** The admin needs no option to read a count, so its catalogs keep only `fix`. */
+export function addCountedAdvice(fix: string): string {
+  return phrase('for a stock count, use "products import" with --counted; otherwise, {fix}', { fix })
+}
+
+/** Lists the unused columns that may hold the prices. */
+export function findPriceCandidates(
+  headers: readonly string[],
+  dataRows: readonly string[][],
+  mapping: HeaderMapping,
+): string[] {
+  const fitting = getUnusedHeadings(headers, mapping).filter(
+    heading => !isLikelyCountHeading(heading) && couldBePrices(getValues(heading, headers, dataRows)),
+  )
+  return pickLikelyHeadings('price', fitting)
+}
+
+/** Whether its heading, a currency, or cents tell a column of numbers from counts and shelf numbers. */
+export function holdsMoney(heading: string, headers: readonly string[], dataRows: readonly string[][]): boolean {
+  return isMoneyHeading(heading) || getValues(heading, headers, dataRows).some(text => /\p{Sc}|[.,]\d\d?\b/u.test(text))
+}
+
+function proposeColumns(field: 'title' | 'price' | 'quantity', candidates: readonly string[]): string {
+  const hint = formatColumnHint(candidates, field)
+  if (candidates.length < 2) return hint
+  return phrase('the values fit in {candidates}; {hint}', { candidates: quoteValues(candidates), hint })
+}
+
+function getUnusedHeadings(headers: readonly string[], { columns }: HeaderMapping): string[] {
+  const used = new Set(Object.values(columns).flat())
+  return headers.filter((heading, column) => heading !== '' && !used.has(column))
+}
+
+function getValues(heading: string, headers: readonly string[], dataRows: readonly string[][]): string[] {
+  const column = headers.indexOf(heading)
+  return dataRows.map(cells => cells[column] ?? '').filter(text => text !== '')
+}
+
+const isAmount = (text: string): boolean => parseAmount(splitPriceCell(text).amount, null) !== null
+
+/** A column of only zeros and ones is a yes or no. */
+function couldBePrices(values: readonly string[]): boolean {
+  const isYesOrNo = values.length > 1 && values.every(text => /^'?-?[01]$/.test(text))
+  return !isYesOrNo && values.filter(isAmount).length > values.length / 2
+}
+
+function couldBeTitles(values: readonly string[]): boolean {
+  const titles = values.filter(text => /\p{L}/u.test(text) && !isAmount(text) && !/^https?:|[<\n]/.test(text))
+  return titles.length > values.length / 2 && (values.length === 1 || new Set(titles).size > 1)
+}

@@ -1,0 +1,109 @@
+import t from 'tap'
+import { openProductFile, planStockCount, type ReadProductsOptions, readProducts } from '../src/index.ts'
+
+async function read(text: string, options: ReadProductsOptions = {}) {
+  const opened = await openProductFile(Buffer.from(text), 'count')
+  return readProducts(opened, { includeDrafts: true, allowPartial: true, allowStockCount: true, ...options })
+}
+
+/** Counts in a shop that has 99 of each of these SKUs. */
+async function count(text: string, options: ReadProductsOptions = {}, skus = ['A', 'B', 'C']) {
+  const { stockCount, warnings, errors } = await read(text, options)
+  if (stockCount === null) throw new Error('the file was not read as a stock count')
+
+  const shopProducts = skus.map(name => ({ name, price: 9, quantity: 99 }))
+  const { counts, skipNotes } = planStockCount(stockCount, shopProducts, [])
+  return { stock: Object.fromEntries(counts.map(({ name, counted }) => [name, counted])), warnings, errors, skipNotes }
+}
+
+const inventory = `Handle,Title,Option1 Name,Option1 Value,SKU,Unavailable,Committed,Available,On hand
+tee,Tee,Size,S,A,0,1,0,1
+tee,Tee,Size,M,B,2,3,4,9
+tee,Tee,Size,L,C,0,3,-2,1`
+
+t.test("units that Shopify has sold or set aside don't go on sale", async t => {
+  const { stock, warnings } = await count(inventory)
+  t.strictSame(stock, { A: 0, B: 4, C: 0 })
+  t.strictSame(warnings, [
+    `the units in "Unavailable", "Committed" can't be sold, so they are subtracted from "On hand"`,
+  ])
+
+  const unreadable = await count('SKU,Committed,On hand\nA,some,5\nB,,5')
+  t.strictSame([unreadable.stock, unreadable.errors], [{ B: 5 }, ['row 2: the quantity "some" is not a number']])
+})
+
+t.test('a filled new quantity wins over the current one', async t => {
+  const text = 'SKU,Committed (not editable),On hand (current),On hand (new)\nA,1,5,8\nB,1,5,\nC,0,5,0'
+  t.strictSame((await count(text)).stock, { A: 7, B: 4, C: 0 })
+})
+
+t.test('a chosen column is taken as it is, with a warning if the choice was an earlier one', async t => {
+  const savedMappings = [['On hand', 'quantity']] as const
+  const chosen = await count(inventory, { overrides: new Map(savedMappings) })
+  t.strictSame([chosen.stock, chosen.warnings], [{ A: 1, B: 9, C: 1 }, []])
+
+  const remembered = await count(inventory, { savedMappings })
+  t.strictSame(remembered.stock, chosen.stock)
+  t.match(remembered.warnings[0], /^"On hand" is taken as it is, .* "Unavailable", "Committed"/)
+})
+
+t.test('a 0 under Available sells the product out', async t => {
+  const text = 'Handle,Title,Option1 Value,SKU,Available,On hand\ntee,Tee,M,B,1,1\ntee,Tee,S,A,0,0'
+  t.strictSame((await count(text)).stock, { A: 0, B: 1 })
+})
+
+t.test('a SKU in two locations is skipped, unless only one stocks it', async t => {
+  const text = 'Handle,SKU,Location,On hand\na,A,Shed,4\na,A,Market,45\nb,B,Shed,not stocked\nb,B,Market,2'
+  t.strictSame((await count(text)).stock, { B: 2 })
+})
+
+t.test('two columns that could be the count are both named, and the choice lasts', async t => {
+  const text = 'SKU,Count,Quantity on hand\nA,2,47'
+  t.match((await count(text)).warnings[0], /^the stock is read from "Count", .* "Quantity on hand=quantity"$/)
+  t.strictSame((await count(text, { savedMappings: [['Quantity on hand', 'quantity']] })).stock, { A: 47 })
+  t.match((await count('SKU,Stock,New quantity\nA,2,47')).warnings[0], /from "Stock", .* "New quantity=quantity"$/)
+})
+
+t.test('a count without --counted is told to add it', async t => {
+  for (const text of ['SKU,Count\nA,2', 'SKU,Quantity\nA,2', inventory, '[{"name":"A","quantity":2}]']) {
+    await t.rejects(read(text, { allowStockCount: false }), { message: /--counted; otherwise, add (?:one|them)$/ })
+  }
+})
+
+t.test("a count's unknown column is proposed as the quantity", async t => {
+  for (const heading of ['Available', 'New quantity']) {
+    const message = new RegExp(`^row 1: no quantity column [^=]* "${heading}=quantity"$`)
+    await t.rejects(read(`SKU,${heading}\nA,2`), { message })
+  }
+
+  await t.rejects(read('SKU,Leeds\nA,2'), { message: /stock count, .*"Leeds=quantity"; otherwise, .*"Leeds=price"$/ })
+  await t.rejects(read('SKU,Netto\nA,9'), { message: /^[^=]*"Netto=price"$/ })
+  await t.rejects(read('SKU,RRP,Available\nA,9,2'), { message: /^[^=]*"RRP=price"$/ })
+})
+
+t.test('a remembered choice that makes a count the price gets a warning', async t => {
+  const { warnings } = await read('SKU,Count\nA,2', { savedMappings: [['Count', 'price']] })
+  t.match(warnings[0], /^an earlier choice makes "Count" the price, .* "Count=quantity"$/)
+  t.strictSame((await read('SKU,Cena\nA,2', { savedMappings: [['Cena', 'price']] })).warnings, [])
+})
+
+t.test('a count with unused prices names them', async t => {
+  const { warnings, stockCount } = await read('SKU,Name,RRP,Qty\nA,Mug,9.50,40')
+  t.match(stockCount?.priceHint, /"RRP=price"$/)
+  t.strictSame(warnings, [stockCount?.priceHint])
+  t.strictSame((await read('SKU,Bin,Qty\nA,12,40')).warnings, [])
+})
+
+t.test("a tax rate isn't proposed as the quantity", async t => {
+  for (const heading of ['MwSt', 'VAT %', 'MwSt.-Satz', 'Taux de TVA', 'Aliquota IVA', 'Tax rate', 'Rabatt %']) {
+    t.equal((await read(`Name,Price,${heading}\nMug,9,19`)).stockHint, null, heading)
+  }
+})
+
+t.test('an unused column that tells repeated names apart is proposed as the SKU', async t => {
+  const { errors } = await read('Código,Nombre,Precio,Peso\n1,Taza,9,200\n2,Taza,12,300')
+  t.match(errors[0], /^row 3: "Taza" is also in row 2; if the SKUs are in "Código", .* "Código=SKU"$/)
+
+  const withoutCodes = await read('Name,Price,Weight,Shelf\nMug,9,200,A1\nMug,12,300,A2')
+  t.strictSame(withoutCodes.errors, ['row 3: "Mug" is also in row 2; remove one of them'])
+})
