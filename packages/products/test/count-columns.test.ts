@@ -52,6 +52,16 @@ t.test('a 0 under Available sells the product out', async t => {
   t.strictSame((await count(text)).stock, { A: 0, B: 1 })
 })
 
+t.test('a SKU in two rows of an export is skipped, unless the shop has a product for each', async t => {
+  const text = 'External ID,SKU,Name,Quantity\n11,A,Mug,4\n12,A,Mug,45\n13,B,Cap,2'
+  for (const file of [text, text.replace('45', 'many')]) {
+    const { stock, skipNotes } = await count(file)
+    t.strictSame([stock, skipNotes], [{ B: 2 }, ['skipped because they are in more than one row: "A"']])
+  }
+
+  t.strictSame((await count(text, {}, ['A', 'A - 12'])).stock, { A: 4, 'A - 12': 45 })
+})
+
 t.test('a SKU in two locations is skipped, unless only one stocks it', async t => {
   const text = 'Handle,SKU,Location,On hand\na,A,Shed,4\na,A,Market,45\nb,B,Shed,not stocked\nb,B,Market,2'
   t.strictSame((await count(text)).stock, { B: 2 })

@@ -13,7 +13,7 @@ import {
 import { warnOfClearedFields, warnOfDuplicates } from './plan-warnings.ts'
 import { findShopNames } from './product-names.ts'
 import { createSkippedMatcher } from './skipped-products.ts'
-import type { CountedProduct, StockCount } from './stock-count.ts'
+import { type CountedProduct, findDoubtfulSkus, type StockCount } from './stock-count.ts'
 
 export interface ImportPlan extends ListingPlan {
   /** The new products and the changed values of existing ones. `PUT /products` takes this list. */
@@ -142,7 +142,7 @@ export function planImport(
 
 /** Plans only stock corrections, so that applying the plan can't undo what others change in the meantime. */
 export function planStockCount(
-  { products, listings }: StockCount,
+  { products, listings, sharedSkus }: StockCount,
   shopProducts: readonly ShopProduct[],
   shopListings: readonly ShopListing[],
 ): StockCountPlan {
@@ -151,7 +151,14 @@ export function planStockCount(
   const notes: ImportNote[] = []
   const unknownProducts: ImportNote[] = []
 
-  for (const imported of fileProducts) {
+  const isMatched = fileProducts.map(imported => matches.has(imported))
+  const matchedNames = new Set(products.filter((_, index) => isMatched[index]).map(({ name }) => name))
+  const doubtfulSkus = findDoubtfulSkus(sharedSkus, matchedNames)
+  const repeatedLabel = phrase('skipped because they are in more than one row')
+  const repeated = Array.from(new Set(doubtfulSkus.values()), (sku): ImportNote => [repeatedLabel, quoteValue(sku)])
+  const isDoubtful = products.map(({ name }) => doubtfulSkus.has(name))
+
+  for (const imported of fileProducts.filter((_, index) => !isDoubtful[index])) {
     const existing = matches.get(imported)
     if (existing === undefined) {
       const label = phrase('not in the shop, and skipped because the file has no prices')
@@ -166,7 +173,7 @@ export function planStockCount(
     notes.push(['counted', `${quoteValue(getDisplayTitle(existing))} ${onHand} → ${imported.quantity}`])
   }
 
-  const skipNotes = formatCompleteNotes(unknownProducts)
+  const skipNotes = formatCompleteNotes([...repeated, ...unknownProducts])
   const lines = [...formatImportNotes(notes), ...skipNotes]
   const nothingElse = { changes: [], gone: [], listings: [], downloads: [], warnings: [], uncountedSkus: 0 }
   return { ...nothingElse, counts, matchCount: matches.size, skipNotes, lines }
