@@ -29,7 +29,7 @@ async function chooseFile(text: string): Promise<void> {
 t.test('the review warns of an unused column that may hide products', async t => {
   await chooseFile('Name,Price,Quantity,Widoczny\nMug,2,1,Tak\nCup,2,1,Nie')
   await waitForHeading('Review import')
-  t.match(await page.locator('.alert').first().textContent(), /^Check which products go on sale.*"Widoczny"/)
+  t.match(await page.locator('.alert').first().textContent(), /^Check how the file is read.*"Widoczny"/)
 })
 
 t.test('an option that was turned off stays off on the way back, until a file is chosen', async t => {

@@ -252,7 +252,7 @@ async function countMugs(counted: number, mug: { quantity: number; onShelf: numb
 
     const quantity = mug.quantity + counted - (body as { seen: number }).seen
     if (quantity < 0) return { error: { code: 422, reason: 'OUT_OF_STOCK', message: 'too few' } }
-    return { data: Object.assign(mug, { quantity }) }
+    return { data: Object.assign(mug, { quantity, onShelf: mug.onShelf + quantity - mug.quantity }) }
   })
 
   const plan = { ...emptyPlan, counts: [{ name: 'MUG', counted, seen: 50 }] }
@@ -282,4 +282,16 @@ t.test('a short count is reported as rejected if orders keep overtaking it', asy
     [rejections, shortage],
     [['"MUG": still for sale, because its stock kept changing; import the file again'], undefined],
   )
+})
+
+t.test('a short count sells out although an order follows every read of the stock', async t => {
+  const mug = { quantity: 47, onShelf: 50 }
+  const { rejections, available } = await countMugs(1, mug, () => mug.quantity > 0 && mug.quantity--)
+  t.strictSame([rejections, available], [[], 0])
+})
+
+t.test("if the stock fell since the preview, the count says so, and doesn't blame open orders", async t => {
+  const { rejections, shortage } = await countMugs(3, { quantity: 4, onShelf: 4 })
+  t.strictSame(rejections, ['"MUG": now sold out, because its stock fell during the import; count it again'])
+  t.equal(shortage, undefined)
 })

@@ -37,10 +37,11 @@ t.test('a filled new quantity wins over the current one', async t => {
   t.strictSame((await count(text)).stock, { A: 7, B: 4, C: 0 })
 })
 
-t.test('a chosen column is taken as it is, with a warning if the choice was an earlier one', async t => {
+t.test('a chosen column is taken as it is, with a warning', async t => {
   const savedMappings = [['On hand', 'quantity']] as const
   const chosen = await count(inventory, { overrides: new Map(savedMappings) })
-  t.strictSame([chosen.stock, chosen.warnings], [{ A: 1, B: 9, C: 1 }, []])
+  t.strictSame(chosen.stock, { A: 1, B: 9, C: 1 })
+  t.match(chosen.warnings[0], /^"On hand" is taken as it is/)
 
   const remembered = await count(inventory, { savedMappings })
   t.strictSame(remembered.stock, chosen.stock)
@@ -94,7 +95,7 @@ t.test("a count's unknown column is proposed as the quantity", async t => {
 t.test('a remembered choice that makes a count the price gets a warning', async t => {
   const { warnings } = await read('SKU,Count\nA,2', { savedMappings: [['Count', 'price']] })
   t.match(warnings[0], /^an earlier choice makes "Count" the price, .* "Count=quantity"$/)
-  t.strictSame((await read('SKU,Cena\nA,2', { savedMappings: [['Cena', 'price']] })).warnings, [])
+  t.strictSame((await read('SKU,Cena\nA,2.50', { savedMappings: [['Cena', 'price']] })).warnings, [])
 })
 
 t.test('a count with unused prices names them', async t => {
@@ -116,4 +117,18 @@ t.test('an unused column that tells repeated names apart is proposed as the SKU'
 
   const withoutCodes = await read('Name,Price,Weight,Shelf\nMug,9,200,A1\nMug,12,300,A2')
   t.strictSame(withoutCodes.errors, ['row 3: "Mug" is also in row 2; remove one of them'])
+})
+
+t.test('Counted wins over a remembered stock column, and nothing is subtracted from it', async t => {
+  t.strictSame((await count('SKU,Stock,Counted\nA,8,3', { savedMappings: [['Stock', 'quantity']] })).stock, { A: 3 })
+  t.strictSame((await count('SKU,On hand,Committed,Counted\nA,6,2,5')).stock, { A: 5 })
+})
+
+t.test('a dash under Committed means none', async t => {
+  t.strictSame((await count('SKU,On hand,Committed\nA,4,1\nB,4,-')).stock, { A: 3, B: 4 })
+})
+
+t.test('whole numbers under an unknown heading are never called only prices', async t => {
+  await t.rejects(read('SKU,Actual\nA,2', { allowStockCount: false }), { message: /--counted; otherwise/ })
+  t.match((await read('SKU,Actual\nA,2', { savedMappings: [['Actual', 'price']] })).warnings[0], /"Actual=quantity"$/)
 })

@@ -20,12 +20,14 @@ export function mapCountHeading(
 ): number[] {
   const { columns, overriddenFields, rememberedColumns } = mapping
 
-  // A heading such as `Stock` is recognized anyway, so an owner who chose it earlier preferred it to another column.
-  const wasPreferred = (column: number) => rememberedColumns.includes(column) && isStockHeading(headers[column] ?? '')
-  if (overriddenFields.has('quantity') || columns.quantity.some(wasPreferred)) return []
+  if (overriddenFields.has('quantity')) return []
 
+  // A bare `Count` may be a pack's size, so it doesn't replace a stock column that the owner chose earlier.
+  const wasChosen = (column: number) => rememberedColumns.includes(column) && isStockHeading(headers[column] ?? '')
   const unknown = findUnknownColumns(headers, mapping)
   const counted = unknown.filter(column => isCountedHeading(headers[column] ?? ''))
+  if (counted.length === 0 && columns.quantity.some(wasChosen)) return []
+
   const matches = counted.length > 0 ? counted : filterByHeading(unknown, headers, /^count$/)
   if (matches.length !== 1) {
     mapLongHeading('quantity', headers, dataRows, mapping)
@@ -48,15 +50,14 @@ export interface MappedTable {
 
 /** Adds the columns that correct `On hand`. A quantity column that the owner chose is taken as it is. */
 export function mapInventoryColumns(table: MappedTable): void {
-  const { headers, mapping, isStockCount, replacedColumns } = table
+  const { headers, mapping, isStockCount } = table
   const { columns, overriddenFields, rememberedColumns } = mapping
   if (overriddenFields.has('quantity') || columns.quantity.some(column => rememberedColumns.includes(column))) return
 
-  const hasOnHand = (candidates: readonly number[]) => filterByHeading(candidates, headers, onHandPattern).length > 0
-  if (hasOnHand(columns.quantity)) {
-    columns.newQuantity = filterByHeading(findUnknownColumns(headers, mapping), headers, /^onhandnew$/)
-  }
-  if (isStockCount && hasOnHand([...columns.quantity, ...replacedColumns])) columns.withheld = findWithheld(table)
+  if (filterByHeading(columns.quantity, headers, onHandPattern).length === 0) return
+
+  columns.newQuantity = filterByHeading(findUnknownColumns(headers, mapping), headers, /^onhandnew$/)
+  if (isStockCount) columns.withheld = findWithheld(table)
 }
 
 export function findColumnWarnings(table: MappedTable): string[] {
@@ -67,7 +68,7 @@ export function findColumnWarnings(table: MappedTable): string[] {
 }
 
 function checkWithheldUnits(table: MappedTable): string | null {
-  const { columns, overriddenFields } = table.mapping
+  const { columns } = table.mapping
   const isSubtracted = columns.withheld.length > 0
   const withheld = isSubtracted ? columns.withheld : findWithheld(table)
   if (!withheld.some(column => getValues(table, column).some(text => parseWholeNumber(text) > 0))) return null
@@ -77,7 +78,7 @@ function checkWithheldUnits(table: MappedTable): string | null {
   const values = { used: quoteValues(headings), withheld: quoteValues(getHeadings(table, withheld)) }
   if (isSubtracted) return phrase("the units in {withheld} can't be sold, so they are subtracted from {used}", values)
 
-  if (overriddenFields.has('quantity') || headings.every(heading => /available/i.test(heading))) return null
+  if (headings.every(heading => /available/i.test(heading))) return null
   return phrase("{used} is taken as it is, and may include the units in {withheld}, which can't be sold", values)
 }
 
@@ -86,7 +87,7 @@ function checkOtherCounts(table: MappedTable): string | null {
   const { columns, overriddenFields, ignoredColumns } = mapping
   if (overriddenFields.has('quantity')) return null
 
-  // What remains of `On hand` after the subtraction is `Available`, so that column is no other reading.
+  // After the subtraction, `On hand` equals `Available`, so that column needs no warning.
   const isRemainder = (heading: string) => columns.withheld.length > 0 && /^available/i.test(heading)
   // Version 1.7 advised ignoring `On hand (new)`, and that choice is remembered.
   const unused = [...findUnknownColumns(headers, mapping), ...filterByHeading(ignoredColumns, headers, /^onhandnew$/)]
@@ -120,7 +121,10 @@ export function formatPriceHint(candidates: readonly string[]): string | null {
 function checkRememberedPrice(table: MappedTable): string | null {
   const { columns, rememberedColumns } = table.mapping
   const remembered = columns.price.filter(column => rememberedColumns.includes(column))
-  const headings = getHeadings(table, remembered).filter(isLikelyCountHeading)
+  const lacksCount = columns.quantity.length === 0
+  const headings = getHeadings(table, remembered).filter(
+    heading => isLikelyCountHeading(heading) || (lacksCount && !holdsMoney(heading, table.headers, table.dataRows)),
+  )
   if (headings.length === 0) return null
 
   return phrase('an earlier choice makes {heading} the price, but it may be the stock; if so, {hint}', {

@@ -32,9 +32,10 @@ export function describeMissingColumn(
   const counts = findStockCandidates(headers, dataRows, mapping).filter(
     heading => isLikelyCountHeading(heading) || !isMoney(heading),
   )
-  const hasStock = columns.quantity.length > 0 || counts.some(isLikelyCountHeading)
+  const mayBeCount =
+    columns.quantity.length > 0 || counts.some(isLikelyCountHeading) || (counts.length > 0 && !prices.some(isMoney))
 
-  if (!allowStockCount && hasStock) {
+  if (!allowStockCount && mayBeCount) {
     return describe('price', addCountedAdvice(prices.length === 0 ? phrase('add one') : advise('price', prices)))
   }
   if (!allowStockCount || counts.length === 0 || prices.some(isMoney)) return describe('price', advise('price', prices))
@@ -47,7 +48,7 @@ export function describeMissingColumn(
   return describe('price', phrase('for a stock count, {hint}; otherwise, {fix}', { hint, fix }))
 }
 
-/** The admin needs no option to read a count, so its catalogs keep only `fix`. */
+/** The admin needs no option to read a count, so its translations keep only `fix`. */
 export function addCountedAdvice(fix: string): string {
   return phrase('for a stock count, use "products import" with --counted; otherwise, {fix}', { fix })
 }
@@ -64,7 +65,7 @@ export function findPriceCandidates(
   return pickLikelyHeadings('price', fitting)
 }
 
-/** Whether its heading, a currency, or cents tell a column of numbers from counts and shelf numbers. */
+/** Whether a column clearly has amounts of money: its heading says so, or a value has a currency or cents. */
 export function holdsMoney(heading: string, headers: readonly string[], dataRows: readonly string[][]): boolean {
   return isMoneyHeading(heading) || getValues(heading, headers, dataRows).some(text => /\p{Sc}|[.,]\d\d?\b/u.test(text))
 }

@@ -203,7 +203,7 @@ function mapStockColumns(table: MappedTable): StockFindings {
   const { headers, dataRows, mapping, isStockCount } = table
 
   mapYesNoColumns(headers, dataRows, mapping)
-  // A count hides nothing. Skipping a row for its 0 under `Available` would leave that product on sale.
+  // In a count, a 0 under `Available` doesn't mean "hidden". Skipping that row would leave the product on sale.
   if (isStockCount) mapping.columns.shown = []
 
   const isStockInferred = mapLongHeading('quantity', headers, dataRows, mapping)

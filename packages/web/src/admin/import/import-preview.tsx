@@ -150,7 +150,7 @@ function Review({ upload, loaded, reload }: { upload: Upload; loaded: LoadedCata
           </Notice>
         )}
         {file.warnings.length > 0 && (
-          <Notice title={t('Check which products go on sale')}>
+          <Notice title={t('Check how the file is read')}>
             <MessageList messages={file.warnings} />
           </Notice>
         )}
