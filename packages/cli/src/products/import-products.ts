@@ -24,6 +24,7 @@ import { fetchShopTimeZone, type ShopConnection } from '../shop/shop-connection.
 import { fetchShopInfo } from '../shop/shop-summary.ts'
 import { fetchAllListings, fetchAllProducts, fetchArchivedProducts } from './catalog.ts'
 import { createImportTarget } from './import-target.ts'
+import { allowForLaterCounts } from './later-counts.ts'
 import { loadColumnMappings, parseColumnOptions, readProductFile, saveColumnMappings } from './product-file.ts'
 import { printShortages } from './shortages.ts'
 
@@ -47,6 +48,7 @@ interface PreparedImport {
 /** Shows what a file would change in a running shop, and applies it once the user confirms. */
 export async function runProductImport(shop: ShopConnection, path: string, flags: ImportFlags): Promise<void> {
   const { plan, shopListings } = await previewImport(shop, path, flags)
+  const previewedAt = new Date().toISOString()
   if (flags['dry-run']) return console.log('dry run: nothing was changed')
 
   const changeCount = countPlannedChanges(plan)
@@ -60,6 +62,8 @@ export async function runProductImport(shop: ShopConnection, path: string, flags
 
   const tryFetchLogFormat = () => fetchLogFormat(shop.status).catch(() => null)
   const formatBefore = await tryFetchLogFormat()
+
+  if (!flags.yes) plan.counts = await allowForLaterCounts(shop, plan.counts, previewedAt)
 
   const target = createImportTarget(shop, { allowPrivateUrls: flags['allow-private-urls'] })
   const result = await applyImport(plan, target, { shopListings, shouldDownloadImages, onProgress: printProgress })

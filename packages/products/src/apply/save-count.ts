@@ -36,7 +36,7 @@ export async function saveCount(
 
     // Someone else may have saved the same count since the preview. Its units must not be removed twice.
     const { quantity, onShelf = quantity } = product.data
-    if (onShelf === counted && attempt === 1) return result
+    if (onShelf === counted && removed === 0) return { shortage: 0 }
 
     const limited = limitCountToAvailable(counted, seen - removed, quantity)
     body = limited.body
