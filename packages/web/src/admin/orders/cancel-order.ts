@@ -1,6 +1,7 @@
 import type { OrderDetails, RefundMethod } from '@bazaar/contract'
 import { t } from '../../shared/i18n.ts'
 import { findShortProducts } from '../state/short-counts.ts'
+import { getPossiblyLostProducts } from './missing-products.ts'
 import { cacheOrders } from './order-cache.ts'
 import { getOrderedTitle, isPaidThroughStripe } from './order-helpers.ts'
 import { refundOrder, sendOrderUpdate } from './order-updates.ts'
@@ -13,17 +14,31 @@ interface Cancellation {
   readonly warning: string | null
 }
 
-/** Plans a cancellation that has no dialog. It restocks the items, unless a count has left one of them short. */
+/** Plans a cancellation that has no dialog. It restocks the items, unless one of them is short or missing. */
 export async function planCancellation(order: OrderDetails): Promise<Cancellation> {
-  const shortNames = await findShortProducts(order.lines)
-  if (shortNames.length === 0) return { change: { state: 'cancelled' }, warning: null }
+  const shortage = describeShortage(order, await findShortProducts(order.lines), getPossiblyLostProducts(order))
+  if (shortage === null) return { change: { state: 'cancelled' }, warning: null }
 
-  const products = shortNames.map(name => getOrderedTitle(order, name)).join(', ')
+  const advice = t('Nothing from order #{number} went back in stock, so count its items again.', {
+    number: order.number,
+  })
+  return { change: { state: 'cancelled', restock: false }, warning: `${shortage} ${advice}` }
+}
+
+/** Names the products that a count left short or that were reported missing. Returns null if there are none. */
+export function describeShortage(
+  order: OrderDetails,
+  shortNames: readonly string[],
+  missingNames: readonly string[],
+): string | null {
+  const listTitles = (names: readonly string[]) => names.map(name => getOrderedTitle(order, name)).join(', ')
   const sentences = [
-    t('The last count found too few for open orders: {products}.', { products }),
-    t('Nothing from order #{number} went back in stock, so count its items again.', { number: order.number }),
+    shortNames.length > 0 &&
+      t('The last count found too few for open orders: {products}.', { products: listTitles(shortNames) }),
+    missingNames.length > 0 &&
+      t('Reported missing during packing: {products}.', { products: listTitles(missingNames) }),
   ]
-  return { change: { state: 'cancelled', restock: false }, warning: sentences.join(' ') }
+  return sentences.filter(Boolean).join(' ') || null
 }
 
 /** Canceling restocks by default unless the customer has some of the items. A ticket never leaves the shop. */

@@ -10,20 +10,34 @@ export const lateItemHint = t(
   'An order has one shipment. If an item is late, mark the order as shipped only when its last package leaves.',
 )
 
-/** The products that a packer couldn't find, until someone reports them as found. */
+/** The products that a packer couldn't find, until someone reports them as found or no order waits for them. */
 export const missingProducts = computed(() => new Set(splitNames(missingProductNames.value)))
 
 /** As text, so that an unrelated order event doesn't make a new set and render every row. */
-const missingProductNames = computed(() =>
-  ordersToShip.value
-    .filter(order => getHoldReason(order) === null)
+const missingProductNames = computed(() => {
+  const orders = ordersToShip.value.filter(order => getHoldReason(order) === null)
+  const awaitedNames = new Set(orders.flatMap(getUnreturnedNames))
+  return orders
     .flatMap(getReportedMissing)
-    .join('\n'),
-)
+    .filter(name => awaitedNames.has(name))
+    .join('\n')
+})
+
+const getUnreturnedNames = (order: OrderDetails): string[] => getUnreturnedLines(order).map(({ name }) => name)
 
 const splitNames = (text = ''): string[] => (text === '' ? [] : text.split('\n'))
 
 export const getReportedMissing = ({ data }: OrderDetails): string[] => splitNames(data?.missing)
 
 export const getMissingProducts = (order: OrderDetails): string[] =>
-  getUnreturnedLines(order).flatMap(({ name }) => (missingProducts.value.has(name) ? [name] : []))
+  getUnreturnedNames(order).filter(name => missingProducts.value.has(name))
+
+/**
+ * The order's products that may not exist, and so shouldn't be restocked. Reports on orders that are on hold count
+ * too. So does a shipped order's own report, because its parcel may have left without the item.
+ */
+export function getPossiblyLostProducts(order: OrderDetails): string[] {
+  const isOnShelf = order.packed === false || order.state === 'held'
+  const reportedNames = new Set([order, ...(isOnShelf ? ordersToShip.value : [])].flatMap(getReportedMissing))
+  return getUnreturnedNames(order).filter(name => reportedNames.has(name))
+}

@@ -1,4 +1,4 @@
-/** Whether a dialog puts an order's items back in stock. After a short count, that starts turned off. */
+/** Whether a dialog puts an order's items back in stock. If one is short or missing, that starts turned off. */
 import type { OrderDetails } from '@bazaar/contract'
 import { useState } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
@@ -6,7 +6,9 @@ import { useAsyncData } from '../../shared/ui/hooks.ts'
 import { findShortProducts } from '../state/short-counts.ts'
 import { Checkbox } from '../ui/form.tsx'
 import { Notice } from '../ui/layout.tsx'
-import { getOrderedTitle, getUnreturnedLines } from './order-helpers.ts'
+import { describeShortage } from './cancel-order.ts'
+import { getPossiblyLostProducts } from './missing-products.ts'
+import { getUnreturnedLines } from './order-helpers.ts'
 import type { Quantities } from './refund-plan.ts'
 
 interface RestockChoice {
@@ -30,18 +32,19 @@ export function useRestockChoice(
   const [chosen, setChosen] = useState<boolean | null>(null)
   const { data, error } = useAsyncData(() => findShortProducts(getUnreturnedLines(order)), [order.version])
 
-  const shortNames = (data ?? []).filter(name => !selected?.size || selected.has(name))
-  const warning = error === null ? describeShortage(order, shortNames) : describeFailedCheck()
+  const isSelected = (name: string) => !selected?.size || selected.has(name)
+  const shortNames = (data ?? []).filter(isSelected)
+  const missingNames = getPossiblyLostProducts(order).filter(isSelected)
+  const warning = chooseWarning(describeShortage(order, shortNames, missingNames), error !== null)
   const restock = chosen ?? (isOnByDefault && warning === null)
   return { restock, toggle: () => setChosen(!restock), isChecking: data === null && error === null, warning }
 }
 
-function describeShortage(order: OrderDetails, names: readonly string[]): RestockChoice['warning'] {
-  if (names.length === 0) return null
+function chooseWarning(shortage: string | null, hasCheckFailed: boolean): RestockChoice['warning'] {
+  if (shortage === null) return hasCheckFailed ? describeFailedCheck() : null
 
-  const products = names.map(name => getOrderedTitle(order, name)).join(', ')
   return {
-    title: t('The last count found too few for open orders: {products}.', { products }),
+    title: shortage,
     text: t('Restocking could sell units that don’t exist. Leave it off, and then count these items again.'),
   }
 }

@@ -1,0 +1,68 @@
+import './fixtures/browser-globals.ts'
+import type { OrderDetails } from '@bazaar/contract'
+import t from 'tap'
+import { planCancellation } from '../src/admin/orders/cancel-order.ts'
+import { missingProducts } from '../src/admin/orders/missing-products.ts'
+import { cachedOrders, cacheOrders } from '../src/admin/orders/order-cache.ts'
+import { markProductFound } from '../src/admin/shipping/packing-claims.ts'
+import { openAdmin } from './fixtures/admin.ts'
+import { mockApi } from './fixtures/api.ts'
+
+const vase = { name: 'VASE', title: 'Vase', price: 95, quantity: 1, returned: 0 }
+const mug = { name: 'MUG', title: 'Mug', price: 8, quantity: 1, returned: 0 }
+const reported = { data: { missing: 'VASE' } }
+const withdrawn = { payment: { status: 'paid', amount: 103, withdrawnAt: '2026-12-19T10:00:00Z' } }
+const vaseRemoved = { lines: [{ ...vase, returned: 1 }, mug] }
+
+function addOrder(number: number, details: object = {}): OrderDetails {
+  const order = { number, state: 'placed', packed: false, lines: [vase, mug], total: 103, ...details } as never
+  cacheOrders([order])
+  return order
+}
+
+function planWithoutShortCounts(order: OrderDetails) {
+  mockApi({ corrections: 0 }, { corrections: 0 })
+  return planCancellation(order)
+}
+
+const isRestocked = async (order: OrderDetails) => (await planWithoutShortCounts(order)).change.restock !== false
+
+t.beforeEach(() => {
+  openAdmin()
+  cachedOrders.value = new Map()
+})
+
+t.test("an order's own report keeps it from being restocked, even once it's withdrawn or shipped", async t => {
+  t.strictSame(await planWithoutShortCounts(addOrder(1, reported)), {
+    change: { state: 'cancelled', restock: false },
+    warning:
+      'Reported missing during packing: Vase. Nothing from order #1 went back in stock, so count its items again.',
+  })
+  t.equal(await isRestocked(addOrder(1, { ...reported, ...withdrawn })), false)
+  t.equal(await isRestocked(addOrder(1, { ...reported, packed: true })), false)
+  t.equal(await isRestocked(addOrder(1, { ...reported, ...vaseRemoved })), true)
+})
+
+t.test("another order's report counts only for items that should still be on the shelf", async t => {
+  addOrder(1, { ...reported, ...withdrawn })
+
+  t.equal(await isRestocked(addOrder(2)), false)
+  t.equal(await isRestocked(addOrder(3, { state: 'held', packed: undefined })), false)
+  t.equal(await isRestocked(addOrder(4, { packed: true })), true)
+  t.equal(await isRestocked(addOrder(5, { packed: undefined })), true, 'a sale in the Register')
+})
+
+t.test('the alert ends once no order waits for the product', async t => {
+  addOrder(1, { ...reported, ...vaseRemoved })
+  addOrder(2)
+  t.strictSame([...missingProducts.value], ['VASE'])
+
+  addOrder(2, vaseRemoved)
+  t.strictSame([...missingProducts.value], [])
+})
+
+t.test('finding a product also clears the report of an order on hold', async t => {
+  const { requests } = mockApi({ data: addOrder(1, { ...reported, ...withdrawn }) })
+  await markProductFound('VASE')
+  t.strictSame(requests, [['PATCH /orders/1', { data: { missing: null } }]])
+})
