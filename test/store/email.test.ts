@@ -7,7 +7,7 @@ import { FakeClock } from '../support/fake-clock.ts'
 import { type ReceivedEmail, startMockSmtpServer } from '../support/mocks/smtp-server.ts'
 import { buy, checkOut, getBuyerOrder, withdraw } from '../support/store/buyer.ts'
 import { createImage, openStore, startStripe, storeOptions } from '../support/store/store-setup.ts'
-import { TestShop } from '../support/test-shop.ts'
+import { bearer, type RequestHeaders, TestShop } from '../support/test-shop.ts'
 import { waitFor } from '../support/wait.ts'
 
 const seller = 'merch@example.org'
@@ -249,6 +249,81 @@ t.test('a buyer hears of a cancellation while its refund is pending', async t =>
 
   await waitForOutbox(number, 'confirmation sent, canceled sent')
   t.match((await waitForEmail('pending@example.org', /was canceled/)).text, 'A refund of €10.00 is being processed.')
+})
+
+/** Places an order outside the online store, gives it a buyer, and ships it. */
+async function shipNewOrder(key: string, email: string, body: object, headers?: RequestHeaders): Promise<number> {
+  const { number } = await store.requestOrThrow('POST', '/orders', body, { 'idempotency-key': key, ...headers })
+  const address = { line1: 'Neue Straße 5', postal_code: '04109', city: 'Leipzig', country: 'DE' }
+  const tracking = { carrier: 'DHL', number: 'SECOND2' }
+
+  await store.requestOrThrow('PUT', `/orders/${number}/address`, { name: 'Mara', email, address })
+  await store.requestOrThrow('PATCH', `/orders/${number}`, { packed: false })
+  await store.requestOrThrow('PATCH', `/orders/${number}`, { packed: true, tracking })
+  return number
+}
+
+const freeCart = { lines: cart.lines.map(line => ({ ...line, price: 0 })), keepPrices: true, packed: false }
+
+t.test("a replacement gets one shipping email, in the original's language and with its number", async t => {
+  const to = 'broken@example.org'
+  const { number: original, page } = await buy(store, stripe, { ...cart, language: 'de' }, { email: to })
+  await store.requestOrThrow('PATCH', `/orders/${original}`, { packed: true })
+  const staff = bearer(await store.addToken('packer'))
+  const number = await shipNewOrder(`page-replace-${original}-a`, to, freeCart, staff)
+  const change = (body: object) => store.requestOrThrow('PATCH', `/orders/${number}`, body)
+
+  await waitForOutbox(number, 'shipped queued')
+  await change({ packed: false })
+  await waitForOutbox(number, '')
+  await change({ packed: true, tracking: { carrier: 'DHL', number: 'THIRD3' } })
+  advanceMinutes(1)
+  await waitForOutbox(number, 'shipped sent')
+  await waitForOutbox(original, 'confirmation sent, shipped sent')
+
+  const { subject, text, html } = await waitForEmail(to, /Ersatzlieferung/)
+  t.equal(subject, `Ihre Ersatzlieferung wurde versandt (Nr. ${original})`)
+  t.match(text, new RegExp(`zu Ihrer Bestellung Nr. ${original} .*THIRD3.*${title}.*04109 Leipzig`, 's'))
+  assertShape(t, text.match(/https?:\S+/g), [/dhl.*THIRD3/])
+  t.notMatch(html, page)
+  t.hasStrict(await store.requestOrThrow('GET', `/orders/${number}/emails/shipped`), { subject })
+  t.equal((await store.request('GET', `/orders/${number}/emails/confirmation`)).status, 404)
+  t.equal(server.listEmailsTo(to).length, 3)
+
+  await store.requestOrThrow('POST', `/orders/${number}/emails/resend`, { kind: 'shipped' })
+  await waitForOutbox(number, 'shipped sent, shipped sent')
+  await change({ state: 'cancelled' })
+  const second = await shipNewOrder(`page-replace-${original}-b`, to, freeCart)
+  advanceMinutes(1)
+  await waitForOutbox(second, 'shipped sent')
+
+  t.equal((await store.requestOrThrow('GET', `/orders/${number}/emails`)).length, 2, 'canceling sends nothing')
+  t.equal(new Set(server.listEmailsTo(to).map(({ messageId }) => messageId)).size, 5)
+})
+
+t.test("no other order from outside the online store gets an email, nor an erased buyer's replacement", async t => {
+  const to = 'nobody@example.org'
+  const { number: original } = await buy(store, stripe, cart, { email: 'gone@example.org' })
+  await store.requestOrThrow('PATCH', `/orders/${original}`, { packed: true })
+
+  const registerOrder = await shipNewOrder('page-a', to, freeCart)
+  const others = [
+    registerOrder,
+    await shipNewOrder('integration', to, { ...freeCart, reference: `R-${original}` }),
+    await shipNewOrder(`page-replace-${registerOrder}-a`, to, freeCart),
+    await shipNewOrder('page-replace-999999999999999-a', to, freeCart),
+    await shipNewOrder(`page-replace-${original}-single`, to, { ...cart.lines[0] }),
+  ]
+
+  // Events are handled in order, so the others have had their turn once this email is queued.
+  const replacement = await shipNewOrder(`page-replace-${original}-a`, to, freeCart)
+  await waitForOutbox(replacement, 'shipped queued')
+  for (const number of others) t.strictSame(await store.requestOrThrow('GET', `/orders/${number}/emails`), [])
+
+  await store.requestOrThrow('DELETE', `/orders/${original}/address`)
+  advanceMinutes(1)
+  await waitForOutbox(replacement, '')
+  t.strictSame(server.listEmailsTo(to), [])
 })
 
 t.test('the seller hears of an outage while it lasts', async t => {

@@ -19,6 +19,7 @@ import { OutageNotifier } from './delivery/outage-notifier.ts'
 import { createSmtpTransport, interactiveReplyTimeoutMs } from './delivery/smtp.ts'
 import { classifySmtpError, describeFailure, findMailErrorCause, quoteSmtpError } from './delivery/smtp-errors.ts'
 import { announcesEmptyParcel, isOutdated, repeatEmail } from './outbox/email-rules.ts'
+import { findEmailedBuyer, findEmailedOrder } from './outbox/emailed-order.ts'
 import { Outbox, type OutboxEmail } from './outbox/outbox.ts'
 import { OutboxRecords } from './outbox/outbox-records.ts'
 import type { EmailBuyer } from './templates/buyer-emails.ts'
@@ -135,14 +136,16 @@ export class EmailSystem {
   /** Emails aren't stored, so this shows the order and the buyer as they are now. */
   async preview(number: number, kind: EmailKind): Promise<EmailPreview> {
     const { orders, buyers } = this.#deps
-    const order = await orders.findWithPayment(number)
-    if (order === null) throw new BazaarError('ORDER_NOT_FOUND', `the online store has no order ${number}`)
+    const order = await findEmailedOrder(number, orders)
+    if (order === null || (order.replacedNumber !== undefined && kind !== 'shipped')) {
+      throw new BazaarError('ORDER_NOT_FOUND', `the online store has no order ${number}`)
+    }
 
     const email = (await this.#outbox.list(number)).findLast(email => email.kind === kind) ?? { kind }
     const { subject, text } = await this.#composer.composeForBuyer(
       email,
       order,
-      (await buyers.get(number)) ?? unknownBuyer,
+      (await findEmailedBuyer(order, buyers)) ?? unknownBuyer,
     )
     return { subject, text }
   }
@@ -157,7 +160,9 @@ export class EmailSystem {
 
   /** Queues an order's failed emails again, and a sent one of `kind`. They go to the buyer's address at that time. */
   async resend(number: number, kind?: EmailKind): Promise<void> {
-    if ((await this.#deps.buyers.get(number))?.isErased) {
+    const { orders, buyers } = this.#deps
+    const order = await findEmailedOrder(number, orders)
+    if ((await findEmailedBuyer(order ?? { number }, buyers))?.isErased) {
       throw new BazaarError('WRONG_STATE', `the buyer of order ${number} has been erased, so they can't be emailed`)
     }
 
@@ -212,7 +217,7 @@ export class EmailSystem {
     this.#requireAccount()
     await shared.records.refresh()
 
-    const order = await orders.findWithPayment(number)
+    const order = await findEmailedOrder(number, orders)
     const email = (await this.#outbox.list(number)).findLast(email => email.kind === kind && !email.awaitsRefund)
     if (order === null || email === undefined) {
       throw new BazaarError('WRONG_STATE', `order ${number} has no ${kind} email to repeat`)

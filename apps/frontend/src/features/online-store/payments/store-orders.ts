@@ -125,13 +125,19 @@ export class StoreOrders {
 
   /** Null if there is no such order, or it wasn't placed in the online store. */
   async find(number: number): Promise<LoggedOrder | null> {
-    const order = await this.#deps.queries.execute({ number, withKey: true })
-    return order !== null && 'state' in order && isStoreOrder(order) ? order : null
+    const order = await this.findInAnyChannel(number)
+    return order !== null && isStoreOrder(order) ? order : null
   }
 
   /** Like `find`, but also null if the order has no session. */
   async findWithPayment(number: number): Promise<StoreOrder | null> {
     return withPayment(await this.find(number))
+  }
+
+  /** Like `find`, but also finds orders from the admin and from integrations. */
+  async findInAnyChannel(number: number): Promise<LoggedOrder | null> {
+    const order = await this.#deps.queries.execute({ number, withKey: true })
+    return order !== null && 'state' in order ? order : null
   }
 
   /** Finds an order by the id of its Checkout Session or PaymentIntent. */

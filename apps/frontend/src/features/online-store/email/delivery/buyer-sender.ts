@@ -4,6 +4,7 @@ import type { Settler } from '../../payments/settler.ts'
 import type { StoreOrders } from '../../payments/store-orders.ts'
 import { isNeedlessCancellation, isWaitingForRefund } from '../outbox/cancellation-email.ts'
 import { announcesEmptyParcel, isOutdated, isWaitingForUndo, type NeedsShipping } from '../outbox/email-rules.ts'
+import { findEmailedBuyer, findEmailedOrder } from '../outbox/emailed-order.ts'
 import { type EmailFailure, isQueuedForBuyer, type Outbox, type OutboxEmail } from '../outbox/outbox.ts'
 import type { EmailComposer } from '../templates/composer.ts'
 import { getMessageText } from '../templates/message-text.ts'
@@ -22,7 +23,7 @@ export interface BuyerSenderDeps {
   readonly mailer: Mailer
   readonly composer: EmailComposer
   readonly buyers: Pick<BuyerDirectory, 'get'>
-  readonly orders: Pick<StoreOrders, 'findWithPayment'>
+  readonly orders: Pick<StoreOrders, 'findWithPayment' | 'findInAnyChannel'>
   readonly settler: Pick<Settler, 'update'>
   readonly needsShipping: NeedsShipping
   readonly isJobRunner: () => boolean
@@ -156,8 +157,8 @@ export class BuyerSender {
   /** Reads the buyer only now, so an email goes to a corrected address, and none goes to an erased buyer. */
   async #send({ number, email }: QueuedEmail, emails: readonly OutboxEmail[]): Promise<Outcome> {
     const { orders, buyers, composer, mailer, needsShipping, isJobRunner, wallClock, isClockTrusted } = this.#deps
-    const order = await orders.findWithPayment(number)
-    const record = await buyers.get(number)
+    const order = await findEmailedOrder(number, orders)
+    const record = await findEmailedBuyer({ ...order, number }, buyers)
     if (isFirstConfirmation(email) && order?.payment.emailStatus === 'sent') return { type: 'sent' }
     if (order === null || isOutdated(email, order) || record?.isErased) return { type: 'dropped' }
     if (isNeedlessCancellation(email, emails, order)) return { type: 'dropped' }
@@ -178,8 +179,10 @@ export class BuyerSender {
     const content = await composer.composeForBuyer(email, order, record)
     if (!isJobRunner()) return { type: 'postponed', backoff: retryBackoff }
 
+    // A replacement shares the original's session, and mail programs hide a second email with the same Message-ID.
+    const id = order.replacedNumber === undefined ? email.id : `${email.id} ${number}`
     const to = { name: record.payerName ?? record.buyer?.name ?? '', address }
-    const failure = await mailer.send({ id: `${email.id} ${order.payment.sessionId} ${address}`, to, content })
+    const failure = await mailer.send({ id: `${id} ${order.payment.sessionId} ${address}`, to, content })
     if (failure === null) return { type: 'sent' }
     return isPermanentFailure(failure) ? { type: 'failed', failure } : { type: 'postponed', backoff: retryBackoff }
   }

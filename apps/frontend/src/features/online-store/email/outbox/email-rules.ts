@@ -9,6 +9,7 @@ import {
 } from '@bazaar/contract'
 import { isPickup } from '@bazaar/contract/api/order-status'
 import type { StoreOrder } from '../../payments/settlement-types.ts'
+import type { EmailedOrder } from './emailed-order.ts'
 import type { OutboxEmail } from './outbox.ts'
 
 /** How long the email about a shipment waits, so that Undo can still cancel it. */
@@ -20,7 +21,7 @@ export type NeedsShipping = (sku: string) => boolean
 /** One change of a store order. */
 export interface StoreOrderChange {
   readonly entry: OrderLogEvent
-  readonly order: StoreOrder
+  readonly order: EmailedOrder
   /** The order's entry before this one. It's only needed if `needsPreviousEntry` says so. */
   readonly previous: OrderLogEvent | null
 }
@@ -39,12 +40,14 @@ export function findNewEmails({ entry, order, previous }: StoreOrderChange): Out
   // An order that is paid in its first entry was rebuilt after a restore. The lost shop has already confirmed it.
   if (entry.before === undefined || payment.isVoid) return emails
 
+  const hasJustShipped = entry.change?.packed === true && entry.toPack?.some(units => units < 0)
+  if (order.replacedNumber !== undefined) return hasJustShipped ? [queue('shipped')] : []
+
   if (isSaleEvent(entry)) {
     if (needsConfirmation(payment)) emails.push(queue('confirmation'))
     emails.push(queue('new-order'))
   }
 
-  const hasJustShipped = entry.change?.packed === true && entry.toPack?.some(units => units < 0)
   if (hasJustShipped) emails.push(queue(isPickup(order) ? 'pickup' : 'shipped'))
 
   const before = previous && getOrderPayment({ ...previous, key: order.key })

@@ -12,6 +12,7 @@ import {
   type NeedsShipping,
   needsPreviousEntry,
 } from './email-rules.ts'
+import { resolveReplacement } from './emailed-order.ts'
 import type { Outbox, OutboxEdit } from './outbox.ts'
 
 /** The position is also saved after this many log entries without an email, which bounds the replay after a restart. */
@@ -24,7 +25,7 @@ export interface EventFollowerDeps {
   readonly outbox: Outbox
   readonly orderEvents: Pick<OrderEventReader, 'readAfter'>
   readonly positions: PositionMap
-  readonly orders: Pick<StoreOrders, 'listSince'>
+  readonly orders: Pick<StoreOrders, 'listSince' | 'findWithPayment'>
   readonly needsShipping: NeedsShipping
   /** In ms since 1970. */
   readonly wallClock: () => number
@@ -86,8 +87,12 @@ export class EventFollower {
   }
 
   async #toEdits(entry: LogEntry, isAfterUpgrade: boolean, signal: AbortSignal): Promise<OutboxEdit[]> {
-    const order = withPayment(toLoggedOrder(entry))
-    if (entry.type !== 'order' || order === null) return []
+    if (entry.type !== 'order') return []
+
+    const logged = toLoggedOrder(entry)
+    const onlineOrder = withPayment(logged)
+    const order = onlineOrder ?? (await resolveReplacement(logged, this.#deps.orders))
+    if (order === null) return []
 
     const { number } = order
     if (entry.change?.packed === false) return [{ number, edit: cancelShippingEmail }]
@@ -100,7 +105,7 @@ export class EventFollower {
     if (added.length > 0 || order.payment.failedRefundCount) {
       edits.push({ number, edit: emails => addEmails(cancelFailedRefundEmails(emails, order), added) })
     }
-    if (isAfterUpgrade && isCanceledAfterCheckout(order)) {
+    if (isAfterUpgrade && onlineOrder !== null && isCanceledAfterCheckout(onlineOrder)) {
       edits.push({ number, edit: emails => updateCancellationEmail(emails, { entry, order }) })
     }
 

@@ -18,13 +18,13 @@ import { formatTaxNote, resolveTaxNote, type TaxSettings } from '@bazaar/contrac
 import type { BuyerRecord } from '../../../../orders/buyers/buyer-entry.ts'
 import { getMethodTitle, getOrderTerms } from '../../checkout/order-terms.ts'
 import { describeWithdrawals } from '../../checkout/withdrawals.ts'
-import type { StoreOrder } from '../../payments/settlement-types.ts'
 import { getPolicyLinks } from '../../settings/policy-links.ts'
 import type { StoreSettings } from '../../storage/stored-settings.ts'
 import type { NeedsShipping } from '../outbox/email-rules.ts'
+import type { EmailedOrder } from '../outbox/emailed-order.ts'
 import type { OutboxEmail } from '../outbox/outbox.ts'
 import { wordings } from './languages/index.ts'
-import type { Wording } from './languages/wording.ts'
+import type { EmailOpening, Wording } from './languages/wording.ts'
 import type { Block, EmailDocument, EmailLink } from './layout.ts'
 
 export type EmailBuyer = Pick<
@@ -36,7 +36,7 @@ export interface BuyerEmailInput {
   readonly kind: EmailKind
   readonly refund?: OutboxEmail['refund']
   readonly messageText?: string | undefined
-  readonly order: StoreOrder
+  readonly order: EmailedOrder
   readonly record: EmailBuyer
   /** The shop's public URL. Without one, links are relative to the buyer's order page. */
   readonly shopUrl?: string | undefined
@@ -97,8 +97,8 @@ export function createBuyerEmail(input: BuyerEmailInput): EmailDocument {
   const money = createMoneyFormatter(language, currency, { currencyDisplay })
   const context: Context = { ...input, settings, language, wording, formatMoney: amount => money.format(amount) }
 
-  const { heading } = wording.emails[kind]
-  const subject = wording.subject(heading, order.number)
+  const { heading } = getOpening(context)
+  const subject = wording.subject(heading, order.replacedNumber ?? order.number)
   // An email about a test order says so in its subject and its text.
   const { isTest } = order.payment
   const testNotice: Block[] = isTest ? [{ type: 'notice', text: wording.testNotice }] : []
@@ -119,23 +119,19 @@ export function createBuyerEmail(input: BuyerEmailInput): EmailDocument {
   }
 }
 
-function introduce({
-  kind,
-  order,
-  record,
-  refund,
-  settings,
-  timeZone,
-  language,
-  wording,
-  formatMoney,
-}: Context): Block[] {
+function getOpening({ kind, order, wording }: Context): EmailOpening {
+  return order.replacedNumber === undefined ? wording.emails[kind] : wording.replacementShipped
+}
+
+/** A replacement's own number is never shown, because the withdrawal form knows only the original's. */
+function introduce(context: Context): Block[] {
+  const { kind, order, record, refund, settings, timeZone, language, wording, formatMoney } = context
   const { number, created, updated, payment } = order
   const withdrawnAt = new Date(listWithdrawals(payment).at(-1)?.at ?? updated)
   const name = (kind === 'withdrawal' && record.withdrawalName) || record.payerName || record.buyer?.name || ''
 
-  const intro = wording.emails[kind].intro({
-    number,
+  const intro = getOpening(context).intro({
+    number: order.replacedNumber ?? number,
     storeName: settings.name,
     orderDate: new Date(created).toLocaleDateString(language, { dateStyle: 'long', timeZone }),
     refundAmount: formatMoney(refund?.amount ?? payment.refunded ?? 0),
@@ -169,8 +165,14 @@ function describePurchase(context: Context): Block[] {
   ]
 }
 
-function linkToOrder({ record, wording }: Context, mainLinks: readonly EmailLink[] = []): Block[] {
-  const orderLinks = record.orderUrl ? [{ label: wording.labels.viewOrder, url: record.orderUrl }] : []
+/** A replacement has no page. The original's shows another parcel, and its link is a secret of that order's buyer. */
+function getOrderUrl({ order, record }: Context): string | null {
+  return order.replacedNumber === undefined ? record.orderUrl : null
+}
+
+function linkToOrder(context: Context, mainLinks: readonly EmailLink[] = []): Block[] {
+  const url = getOrderUrl(context)
+  const orderLinks = url ? [{ label: context.wording.labels.viewOrder, url }] : []
   const links = [...mainLinks, ...orderLinks]
   return links.length === 0 ? [] : [{ type: 'links', links }]
 }
@@ -292,8 +294,8 @@ function describePendingRefund({ order, wording, formatMoney }: Context): Block[
 }
 
 function createFooterLinks(context: Context): EmailLink[] {
-  const { kind, order, record, settings, shopUrl, language, wording } = context
-  const { orderUrl } = record
+  const { kind, order, settings, shopUrl, language, wording } = context
+  const orderUrl = getOrderUrl(context)
   if (!orderUrl) return []
 
   const links = getPolicyLinks(settings.pages, language).flatMap(({ title, link }) => {

@@ -6,6 +6,7 @@ import type { StoreOrder } from '../../payments/settlement-types.ts'
 import type { StoreOrders } from '../../payments/store-orders.ts'
 import type { OnlineStore } from '../../settings/online-store.ts'
 import type { NeedsShipping } from '../outbox/email-rules.ts'
+import type { EmailedOrder } from '../outbox/emailed-order.ts'
 import type { OutboxEmail } from '../outbox/outbox.ts'
 import { createBuyerEmail, type EmailBuyer } from './buyer-emails.ts'
 import { type EmailBrand, type EmailDocument, type RenderedEmail, renderEmail } from './layout.ts'
@@ -32,7 +33,7 @@ export class EmailComposer {
 
   async composeForBuyer(
     { kind, refund, messageAt }: Pick<OutboxEmail, 'kind' | 'refund' | 'messageAt'>,
-    order: StoreOrder,
+    order: EmailedOrder,
     record: EmailBuyer,
   ): Promise<RenderedEmail> {
     const { account, brandImages, images, needsShipping, getTimeZone, publicUrl } = this.#deps

@@ -47,6 +47,11 @@ export const germanWording: Wording = {
       intro: ({ number, orderDate }) => `wir schreiben Ihnen zu Ihrer Bestellung Nr. ${number} vom ${orderDate}.`,
     },
   },
+  replacementShipped: {
+    heading: 'Ihre Ersatzlieferung wurde versandt',
+    intro: ({ number }) =>
+      `Die kostenlose Ersatzlieferung zu Ihrer Bestellung Nr. ${number} ist auf dem Weg zu Ihnen. Bitte geben Sie bei Fragen oder Rücksendungen diese Bestellnummer an.`,
+  },
   subject: (heading, number) => `${heading} (Nr. ${number})`,
   greeting: name => (name === '' ? 'Guten Tag,' : `Guten Tag ${name},`),
   quantity: count => `Menge: ${count}`,

@@ -45,6 +45,11 @@ export const englishWording: Wording = {
       intro: ({ number, orderDate }) => `We’re writing to you about order #${number}, placed on ${orderDate}.`,
     },
   },
+  replacementShipped: {
+    heading: 'Your replacement has shipped',
+    intro: ({ number }) =>
+      `The replacement for order #${number} is on its way, at no charge. Please use that order number for any questions or returns.`,
+  },
   subject: (heading, number) => `${heading} (#${number})`,
   greeting: name => (name === '' ? 'Hello,' : `Hi ${name},`),
   quantity: count => `Qty ${count}`,

@@ -44,6 +44,11 @@ export const spanishWording: Wording = {
       intro: ({ number, orderDate }) => `Te escribimos en relación con el pedido n.º ${number} del ${orderDate}.`,
     },
   },
+  replacementShipped: {
+    heading: 'Hemos enviado tu reemplazo',
+    intro: ({ number }) =>
+      `El reemplazo gratuito del pedido n.º ${number} está en camino. Usa ese número de pedido para cualquier consulta o devolución.`,
+  },
   subject: (heading, number) => `${heading} (n.º ${number})`,
   greeting: name => (name === '' ? 'Hola:' : `Hola, ${name}:`),
   quantity: count => `Cant.: ${count}`,

@@ -46,6 +46,11 @@ export const frenchWording: Wording = {
       intro: ({ number, orderDate }) => `Nous vous écrivons au sujet de la commande n° ${number} du ${orderDate}.`,
     },
   },
+  replacementShipped: {
+    heading: 'Votre colis de remplacement a été expédié',
+    intro: ({ number }) =>
+      `Le colis de remplacement de la commande n° ${number} est en route, sans frais. Indiquez ce numéro de commande pour toute question ou tout retour.`,
+  },
   subject: (heading, number) => `${heading} (n° ${number})`,
   greeting: name => (name === '' ? 'Bonjour,' : `Bonjour ${name},`),
   quantity: count => `Qté : ${count}`,

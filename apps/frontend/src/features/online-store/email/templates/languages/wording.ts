@@ -11,9 +11,15 @@ interface EmailFacts {
   readonly isDebitPending: boolean
 }
 
+export interface EmailOpening {
+  readonly heading: string
+  intro(facts: EmailFacts): string
+}
+
 /** The emails to buyers in one language. */
 export interface Wording {
-  readonly emails: Readonly<Record<EmailKind, { heading: string; intro(facts: EmailFacts): string }>>
+  readonly emails: Readonly<Record<EmailKind, EmailOpening>>
+  readonly replacementShipped: EmailOpening
   subject(heading: string, number: number): string
   greeting(name: string): string
   quantity(count: number): string

@@ -1,0 +1,47 @@
+import type { LoggedOrder } from '@bazaar/contract'
+import { getReplacedOrderNumber } from '@bazaar/contract/api/replacements'
+import type { BuyerDirectory } from '../../../../orders/buyers/buyer-directory.ts'
+import type { BuyerRecord } from '../../../../orders/buyers/buyer-entry.ts'
+import type { StoreOrder } from '../../payments/settlement-types.ts'
+import type { StoreOrders } from '../../payments/store-orders.ts'
+
+/** An order whose buyer gets email: an online order, or a replacement for the online order `replacedNumber`. */
+export type EmailedOrder = StoreOrder & { readonly replacedNumber?: number }
+
+export async function findEmailedOrder(
+  number: number,
+  orders: Pick<StoreOrders, 'findWithPayment' | 'findInAnyChannel'>,
+): Promise<EmailedOrder | null> {
+  return (await orders.findWithPayment(number)) ?? resolveReplacement(await orders.findInAnyChannel(number), orders)
+}
+
+/**
+ * Null unless `order` replaces an online order. A replacement has no payment, so it borrows the few facts that emails
+ * need from the original's. Never use the result to settle or refund.
+ */
+export async function resolveReplacement(
+  order: LoggedOrder | null,
+  orders: Pick<StoreOrders, 'findWithPayment'>,
+): Promise<EmailedOrder | null> {
+  // A client without a token can place a single-product order with any key.
+  if (order === null || order.plain !== undefined) return null
+
+  const replacedNumber = getReplacedOrderNumber(order.key)
+  const original = replacedNumber === null ? null : await orders.findWithPayment(replacedNumber)
+  if (original === null) return null
+
+  const { sessionId, status, isTest } = original.payment
+  return { ...order, replacedNumber: original.number, payment: { sessionId, status, isTest } }
+}
+
+/** A replacement has its own name and addresses. What only a checkout can tell comes from the original. */
+export async function findEmailedBuyer(
+  { number, replacedNumber }: Pick<EmailedOrder, 'number' | 'replacedNumber'>,
+  buyers: Pick<BuyerDirectory, 'get'>,
+): Promise<BuyerRecord | null> {
+  const record = await buyers.get(number)
+  if (replacedNumber === undefined || record === null || record.isErased) return record
+
+  const { language = null, orderUrl = null, payerName, isErased = false } = (await buyers.get(replacedNumber)) ?? {}
+  return { ...record, language, orderUrl, payerName, isErased, isComplete: record.buyer !== null }
+}
