@@ -50,7 +50,7 @@ export const germanWording: Wording = {
   replacementShipped: {
     heading: 'Ihre Ersatzlieferung wurde versandt',
     intro: ({ number }) =>
-      `Die kostenlose Ersatzlieferung zu Ihrer Bestellung Nr. ${number} ist auf dem Weg zu Ihnen. Bitte geben Sie bei Fragen oder Rücksendungen diese Bestellnummer an.`,
+      `die kostenlose Ersatzlieferung zu Ihrer Bestellung Nr. ${number} ist auf dem Weg zu Ihnen. Bitte geben Sie bei Fragen oder Rücksendungen diese Bestellnummer an.`,
   },
   subject: (heading, number) => `${heading} (Nr. ${number})`,
   greeting: name => (name === '' ? 'Guten Tag,' : `Guten Tag ${name},`),
