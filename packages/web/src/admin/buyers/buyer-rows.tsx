@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact'
 import { t } from '../../shared/i18n.ts'
-import { StatusBadge, TestBadge } from '../orders/order-labels.tsx'
+import { ReplacementBadge, StatusBadge, TestBadge } from '../orders/order-labels.tsx'
 import { formatInteger } from '../state/format.ts'
 import { type BuyerRow, countUnits, type VariantUnits } from './guests.ts'
 import { OrderRow, OrderSection } from './order-rows.tsx'
@@ -30,6 +30,7 @@ export const BuyerRows = ({ title, rows, renderCheckbox }: BuyerRowsProps) => (
       >
         <span class="badges">
           <TestBadge order={row.order} />
+          <ReplacementBadge order={row.order} />
           <StatusBadge order={row.order} />
         </span>
       </OrderRow>

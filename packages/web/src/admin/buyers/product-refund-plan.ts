@@ -8,7 +8,7 @@ import {
   sumRefundsByPurpose,
 } from '@bazaar/contract/api/money'
 import { getHoldReason, hasOpenWithdrawal } from '@bazaar/contract/api/order-status'
-import { isOnlineOrder, isPaidThroughStripe, isRegisterOrder } from '../orders/order-helpers.ts'
+import { isOnlineOrder, isPaidThroughStripe, isRegisterOrder, isReplacement } from '../orders/order-helpers.ts'
 import { isRefundUnderway } from '../orders/order-status.ts'
 import { hasParcel, needsShipping } from '../orders/parcel-contents.ts'
 import {
@@ -28,6 +28,7 @@ type ReviewReason =
   | 'disputed'
   | 'refundUnconfirmed'
   | 'refundFailed'
+  | 'replacement'
   | 'register'
   | 'paidOutside'
   | 'otherMode'
@@ -131,6 +132,7 @@ function findPaymentProblem(order: OrderDetails): ReviewReason | null {
 }
 
 function findSpecialCase(order: OrderDetails): ReviewReason | null {
+  if (isReplacement(order)) return 'replacement'
   if (!isPaidThroughStripe(order)) return isRegisterOrder(order) ? 'register' : 'paidOutside'
   if (order.payment?.isTest !== isTestMode.value) return 'otherMode'
   if (hasOpenWithdrawal(order) || getHoldReason(order) === 'withdrawn') return 'withdrawn'

@@ -15,6 +15,7 @@ const reasons: Record<Exclude<ProductRefundPlan, PlannedRefund>['reason'], strin
   disputed: t('The customer disputed the payment.'),
   refundUnconfirmed: t('Stripe hasn’t confirmed the last refund yet.'),
   refundFailed: t('A refund failed.'),
+  replacement: t('A replacement at no charge. Cancel it if it shouldn’t ship.'),
   register: t('Paid in the Register. Pay the customer back yourself.'),
   paidOutside: t('Not paid through Stripe. Pay the customer back yourself.'),
   otherMode: t('Paid in test mode while your store is live, or the reverse.'),

@@ -1,11 +1,12 @@
-import type { OrderDetails } from '@bazaar/contract'
+import type { OrderWithBuyer } from '@bazaar/contract'
 import { getHoldReason, hasItemsToShip, isAwaitingPickup, isPickedUp } from '@bazaar/contract/api/order-status'
 import { countUnreturnedUnits, isOnlineOrder } from './order-helpers.ts'
 import { canRefund, listProblems } from './order-status.ts'
 import { hasParcel } from './parcel-contents.ts'
+import { canReplace } from './replacements.ts'
 
 /** Which actions make sense for an order in its current state. */
-export function getAvailableActions(order: OrderDetails) {
+export function getAvailableActions(order: OrderWithBuyer) {
   const { state, type, packed, payment } = order
   const problems = listProblems(order)
   const isUnpaid = state === 'held' || state === 'expired'
@@ -26,6 +27,7 @@ export function getAvailableActions(order: OrderDetails) {
     handOver: isAwaitingPickup(order),
     refund: canRefund(order) && !hasRefundButton,
     return: isPaidPurchase && countUnreturnedUnits(order) > 0,
+    replace: canReplace(order),
     cancel: state === 'held' || (isPaidPurchase && !isDisputed),
     print: isPaidPurchase && holdReason === null,
   }

@@ -10,10 +10,11 @@ import { getCountryName, listCountries } from '../ui/addresses.ts'
 import { Field, TextField } from '../ui/fields.tsx'
 import { Notice } from '../ui/layout.tsx'
 import { showToast } from '../ui/toast-state.ts'
-import { loadOrder } from './order-cache.ts'
+import { getCachedOriginal, loadOrder } from './order-cache.ts'
 import { type DialogState, OrderDialog } from './order-dialog.tsx'
 import { fetchOrderPage, newestCursor } from './order-query.ts'
 import { listProblems } from './order-status.ts'
+import { useReplacements } from './replacement-links.tsx'
 
 /** The server's limit for a name, an email address, or a line of an address. */
 const maxFieldLength = 320
@@ -160,8 +161,9 @@ export function EraseDialog({ state }: { state: DialogState }) {
 
 /** A request to be forgotten covers all of a person's orders, but erasing covers only one. */
 function OtherOrdersNotice({ order }: { order: OrderWithBuyer }) {
-  const [numbers, setNumbers] = useState<readonly number[]>([])
+  const [sameEmailNumbers, setSameEmailNumbers] = useState<readonly number[]>([])
   const { run, error } = useAction()
+  const replacements = useReplacements(order)
   const email = order.buyer?.email?.toLowerCase()
 
   useEffect(() => {
@@ -173,11 +175,16 @@ function OtherOrdersNotice({ order }: { order: OrderWithBuyer }) {
       const others = data.filter(
         ({ number, buyer }) => number !== order.number && buyer?.email?.toLowerCase() === email,
       )
-      setNumbers(others.map(({ number }) => number))
+      setSameEmailNumbers(others.map(({ number }) => number))
     })
   }, [email])
 
-  if (error !== null) return <Notice isAlert title={t('Couldn’t check whether this customer has other orders')} />
+  if (error !== null || replacements.hasFailed)
+    return <Notice isAlert title={t('Couldn’t check whether this customer has other orders')} />
+
+  // A replacement and its original belong to one person, even if they have different email addresses, or none.
+  const linked = [getCachedOriginal(order), ...replacements.orders].flatMap(other => (other?.buyer ? other.number : []))
+  const numbers = [...new Set([...sameEmailNumbers, ...linked])]
   if (numbers.length === 0) return null
 
   return (

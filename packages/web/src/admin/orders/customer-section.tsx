@@ -16,9 +16,9 @@ import { ActionError, openDialog } from './order-dialog.tsx'
 import {
   getCustomerNumber,
   getOrderedTitle,
+  isAdminOrder,
   isLoadTestOrder,
   isOnlineOrder,
-  isRegisterOrder,
   parsePackerName,
   paymentMethodLabels,
 } from './order-helpers.ts'
@@ -151,7 +151,7 @@ function StaffNote({ order }: { order: OrderWithBuyer }) {
 function AdditionalDetails({ order }: { order: OrderWithBuyer }) {
   const { reference, key, data: { note: _, ...data } = {} } = order
   const isOnline = isOnlineOrder(order)
-  const isOwnKey = isOnline || isRegisterOrder(order) || isLoadTestOrder(order)
+  const isOwnKey = isOnline || isAdminOrder(order) || isLoadTestOrder(order)
 
   const describeField = ([name, text]: [string, string]): [string, string | undefined] => {
     if (name === 'payment' && text === 'other') return [t('Payment'), t('Bank transfer or other')]

@@ -1,4 +1,4 @@
-import type { OrderChange, OrderDetails } from '@bazaar/contract'
+import type { OrderChange, OrderDetails, OrderWithBuyer } from '@bazaar/contract'
 import { isPickup } from '@bazaar/contract/api/order-status'
 import type { ApiRequestError } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
@@ -30,7 +30,7 @@ export function useOrderControls(order: OrderDetails): OrderControls {
   }
 }
 
-export function OrderActions({ order, controls }: { order: OrderDetails; controls: OrderControls }) {
+export function OrderActions({ order, controls }: { order: OrderWithBuyer; controls: OrderControls }) {
   const can = getAvailableActions(order)
   const nextStep = can.hasProblem ? undefined : 'primary'
 
@@ -70,6 +70,7 @@ export function OrderActions({ order, controls }: { order: OrderDetails; control
             'link',
           )}
         {can.return && button(isUnshipped(order) ? t('Remove items') : t('Return items'), open('return'), 'link')}
+        {can.replace && button(t('Send a replacement'), open('replace'), 'link')}
         {order.waived !== undefined && button(t('Mark as not settled'), update({ waived: 0 }), 'link')}
         {can.cancel && button(t('Cancel order'), open('cancel'), 'link')}
         {isOnlineOrder(order) && button(t('Email customer'), open('message'), 'link')}

@@ -2,10 +2,10 @@ import type { OrderWithBuyer } from '@bazaar/contract'
 import { maxOrdersPerPage } from '@bazaar/contract/api/limits'
 import { hasItemsToShip, isAwaitingPickup } from '@bazaar/contract/api/order-status'
 import { computed, signal } from '@preact/signals'
-import { apiGet, apiGetAll, requestConcurrently, startPolling } from '../../shared/api.ts'
+import { apiGet, apiGetAll, catchApiError, requestConcurrently, startPolling } from '../../shared/api.ts'
 import { subscribeToEvents } from '../../shared/event-stream.ts'
 import { buildHref, replaceRoute, route } from '../state/router.ts'
-import { getVersionNumber, isRegisterOrder } from './order-helpers.ts'
+import { getReplacedNumber, getVersionNumber, isAdminOrder } from './order-helpers.ts'
 import { getOutstandingRefund } from './refund-plan.ts'
 
 /** Order events are applied in batches, because a busy shop changes a thousand orders per second. */
@@ -88,6 +88,7 @@ const fetchAllOrders = (filter: string): Promise<OrderWithBuyer[]> =>
 export async function loadOrdersToShip(): Promise<void> {
   const orders = await fetchAllOrders('packed=false')
   await refreshList(ordersToShip.peek(), orders)
+  await loadOriginals(orders)
 }
 
 export async function loadOrdersAwaitingRefund(): Promise<void> {
@@ -114,11 +115,30 @@ export async function loadOrder(number: number): Promise<OrderWithBuyer> {
 /** Loads the order that the URL names. If it has a new number since a restore, the URL changes to that. */
 export async function loadRoutedOrder(number: number): Promise<void> {
   const order = await loadOrder(number)
+  await loadOriginals([order])
+
   const { view, segments } = route.peek()
   const index = segments.indexOf(String(number))
   if (order.number !== number && index >= 0) {
     replaceRoute(buildHref(view, ...segments.map((segment, i) => (i === index ? order.number : segment))))
   }
+}
+
+/** The order that this one replaces. It has the payment, and the language for the packing slip. */
+export function getCachedOriginal(order: OrderWithBuyer): OrderWithBuyer | undefined {
+  const number = getReplacedNumber(order)
+  return number === null ? undefined : cachedOrders.value.get(number)
+}
+
+async function loadOriginals(orders: readonly OrderWithBuyer[]): Promise<void> {
+  const numbers = new Set(orders.flatMap(order => getReplacedNumber(order) ?? []))
+  const uncached = [...numbers].filter(number => !cachedOrders.peek().has(number))
+
+  await requestConcurrently(uncached, async number => {
+    // The original may have been archived.
+    const error = await catchApiError(() => loadOrder(number))
+    if (error !== null && error.reason !== 'ORDER_NOT_FOUND') throw error
+  })
 }
 
 /** Caches orders from an event or a write's response. These may lack the buyer and the note, so those are kept. */
@@ -175,7 +195,7 @@ function isBuyerMissing(number: number): boolean {
   if (order === undefined || order.buyer !== undefined || order.isErased) return false
 
   const status = order.payment?.status
-  return status === 'paid' || status === 'processing' || isRegisterOrder(order)
+  return status === 'paid' || status === 'processing' || isAdminOrder(order)
 }
 
 async function fetchMissingBuyers(): Promise<void> {

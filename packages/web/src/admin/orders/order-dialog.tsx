@@ -18,6 +18,7 @@ export type DialogName =
   | 'refund'
   | 'repaid'
   | 'return'
+  | 'replace'
   | 'cancel'
   | 'paid'
   | 'reserve'
@@ -32,7 +33,7 @@ export const openDialog = ({ number }: { number: number }, name: DialogName): vo
   replaceRoute(buildHref('orders', number, name))
 
 /** The user may have moved on while a request was under way. */
-function closeDialog(number: number, name: string | null): void {
+export function closeDialog(number: number, name: string | null): void {
   const { view, itemId, action } = route.peek()
   if (view === 'orders' && itemId === String(number) && action === name) replaceRoute(buildHref('orders', number))
 }

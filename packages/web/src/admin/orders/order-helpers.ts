@@ -1,6 +1,7 @@
 import type { OrderDetails, OrderLine, OrderWithBuyer, RefundMethod } from '@bazaar/contract'
 import { sumIssuedRefunds } from '@bazaar/contract/api/money'
 import { storeKeyPrefix } from '@bazaar/contract/api/order-status'
+import { getReplacedOrderNumber } from '@bazaar/contract/api/replacements'
 import { getOriginalNumber } from '@bazaar/contract/log/original-numbers'
 import { isStoreAdjustment } from '../../shared/adjustments.ts'
 import { t } from '../../shared/i18n.ts'
@@ -56,8 +57,16 @@ export const isOnlineOrder = ({ key, payment }: OrderDetails): boolean =>
 export const isKnownAs = (order: OrderDetails, number: number | null): boolean =>
   order.number === number || getOriginalNumber(order) === number
 
-/** Orders from the Register are recognized by the prefix of the admin's idempotency keys. */
-export const isRegisterOrder = ({ key }: OrderDetails): boolean => key?.startsWith('page-') === true
+/** Null unless the order is a replacement. A guest can choose any key, but only staff can add a reference. */
+export const getReplacedNumber = ({ key, reference }: OrderDetails): number | null =>
+  reference === undefined ? null : getReplacedOrderNumber(key)
+
+export const isReplacement = (order: OrderDetails): boolean => getReplacedNumber(order) !== null
+
+/** Register orders and replacements are recognized by the prefix of the admin's idempotency keys. */
+export const isAdminOrder = ({ key }: OrderDetails): boolean => key?.startsWith('page-') === true
+
+export const isRegisterOrder = (order: OrderDetails): boolean => isAdminOrder(order) && !isReplacement(order)
 
 export const getLineTitle = ({ name, title = name }: Pick<OrderLine, 'name' | 'title'>): string => title
 
@@ -88,7 +97,7 @@ export function summarizeLines(order: OrderDetails): string {
 
 /** The customer number that an integration has set. The online store's own is only there to apply purchase limits. */
 export const getCustomerNumber = (order: OrderDetails): string | undefined =>
-  isOnlineOrder(order) || isRegisterOrder(order) ? undefined : order.customer
+  isOnlineOrder(order) || isAdminOrder(order) ? undefined : order.customer
 
 /** Returns what the seller knows the customer by, or undefined if the order says nothing about them. */
 export function getCustomerName(order: OrderWithBuyer): string | undefined {

@@ -8,7 +8,7 @@ import { dateLocale, t } from '../../shared/i18n.ts'
 import { formatTimeOfDay, toShopDate } from '../state/format.ts'
 import { shopTimeZone, today } from '../state/time-zone.ts'
 import { Badge } from '../ui/layout.tsx'
-import { isLoadTestOrder, isOnlineOrder, isRegisterOrder } from './order-helpers.ts'
+import { isLoadTestOrder, isOnlineOrder, isRegisterOrder, isReplacement } from './order-helpers.ts'
 import { getOrderStatus } from './order-status.ts'
 
 export function StatusBadge({ order }: { order: OrderWithBuyer }) {
@@ -22,6 +22,9 @@ export function TestBadge({ order }: { order: OrderWithBuyer }) {
   if (!isVoid && !order.payment?.isTest) return null
   return <Badge tone="test">{isVoid ? t('Voided test') : t('Test')}</Badge>
 }
+
+export const ReplacementBadge = ({ order }: { order: OrderWithBuyer }) =>
+  isReplacement(order) && <Badge>{t('Replacement')}</Badge>
 
 export function describeUnknownCustomer(order: OrderWithBuyer): string {
   if (order.isErased) return t('Personal data erased')

@@ -21,12 +21,15 @@ import { OrderNotices } from './order-notices.tsx'
 import { countRemovedUnits } from './order-timeline.ts'
 import { PaidDialog } from './paid-dialog.tsx'
 import { RefundDialog, RepaidDialog, ReturnDialog } from './refund-dialog.tsx'
+import { ReplacementDialog } from './replacement-dialog.tsx'
+import { ReplacementLinks } from './replacement-links.tsx'
 import { TimelineSection, useHistory, useOrderEmails } from './timeline-section.tsx'
 
 const dialogs: Record<DialogName, ComponentType<{ state: DialogState }>> = {
   refund: RefundDialog,
   repaid: RepaidDialog,
   return: ReturnDialog,
+  replace: ReplacementDialog,
   cancel: CancelDialog,
   paid: PaidDialog,
   reserve: ReservationDialog,
@@ -85,6 +88,7 @@ function OrderDetailsPanel({ order, loadError }: { order: OrderWithBuyer } & Slo
       {loadError}
       <ActionError error={controls.error} />
       <OrderNotices order={order} controls={controls} emails={emails} />
+      <ReplacementLinks order={order} />
       <OrderActions order={order} controls={controls} />
     </>
   )

@@ -12,7 +12,7 @@ import { cachedOrders, listedOrderNumbers } from './order-cache.ts'
 import { exportOrders } from './order-export.ts'
 import { OrderFilters, OrderTabs } from './order-filters.tsx'
 import { getCustomerName, summarizeLines } from './order-helpers.ts'
-import { describeUnknownCustomer, formatOrderTime, StatusBadge, TestBadge } from './order-labels.tsx'
+import { describeUnknownCustomer, formatOrderTime, ReplacementBadge, StatusBadge, TestBadge } from './order-labels.tsx'
 import {
   isLoadingOrders,
   loadOrders,
@@ -118,6 +118,7 @@ function OrderRow({ order, isOpen }: { order: OrderWithBuyer; isOpen: boolean })
       <span class="date quiet">{formatOrderTime(Date.parse(createdAt ?? ''))}</span>
       <span class="status">
         <StatusBadge order={order} />
+        <ReplacementBadge order={order} />
         {isPartlyRefunded(order) && <Badge>{t('Partly refunded')}</Badge>}
       </span>
       <span class="money">{formatCurrency(type === 'sell' ? -total : total)}</span>

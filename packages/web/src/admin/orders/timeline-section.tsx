@@ -24,7 +24,7 @@ import { Button } from '../ui/button.tsx'
 import { Dialog, DialogActions } from '../ui/dialog.tsx'
 import { showToast } from '../ui/toast-state.ts'
 import { ActionError } from './order-dialog.tsx'
-import { isOnlineOrder } from './order-helpers.ts'
+import { isOnlineOrder, isReplacement } from './order-helpers.ts'
 import { formatEventTime } from './order-labels.tsx'
 import { describeHistory } from './order-timeline.ts'
 
@@ -50,7 +50,7 @@ export function useOrderEmails(order: OrderWithBuyer): readonly OrderEmail[] {
   const [emails, setEmails] = useState<readonly OrderEmail[]>([])
 
   useEffect(() => {
-    if (!isOnlineOrder(order)) return
+    if (!isOnlineOrder(order) && !isReplacement(order)) return
     return startPolling(emailPollIntervalMs, async () =>
       setEmails((await apiPoll(`/orders/${order.number}/emails`)).data),
     )

@@ -12,7 +12,7 @@ import { Badge } from '../ui/layout.tsx'
 import { Thumbnail } from '../ui/thumbnail.tsx'
 import { hasOutdatedLabel } from './outdated-labels.tsx'
 import { getOtherPacker } from './packing-claims.ts'
-import { canShip, getNotes, getRecipient, getShippingMethod, lacksAddress } from './ship-orders.ts'
+import { canShip, getNotes, getRecipient, getShippingMethod, lacksExpectedAddress } from './ship-orders.ts'
 
 type OrderProps = { order: OrderWithBuyer }
 
@@ -39,7 +39,7 @@ export function Recipient({ order, warning = describeObstacle(order) }: OrderPro
 export function PackingWarnings({ order }: OrderProps) {
   const returnedLines = order.lines.filter(({ name, returned }) => returned > 0 && needsShipping(name))
   const warnings = [
-    ...(order.payment !== undefined && lacksAddress(order) ? [t('No shipping address')] : []),
+    ...(lacksExpectedAddress(order) ? [t('No shipping address')] : []),
     ...(hasOutdatedLabel(order) ? [t('Address changed after the export')] : []),
     ...returnedLines.map(describeRemovedUnits),
     ...getMissingProducts(order).map(name => t('{product} is missing', { product: getOrderedTitle(order, name) })),

@@ -4,7 +4,8 @@ import { translateTitle } from '@bazaar/contract/store/standard-titles'
 import { chooseLanguage } from '@bazaar/contract/util/languages'
 import { isForPickup } from '@bazaar/products'
 import { language as adminLanguage, dateLocale } from '../../shared/i18n.ts'
-import { getUnreturnedLines, type UnreturnedLine } from '../orders/order-helpers.ts'
+import { getCachedOriginal } from '../orders/order-cache.ts'
+import { getReplacedNumber, getUnreturnedLines, isReplacement, type UnreturnedLine } from '../orders/order-helpers.ts'
 import { needsShipping } from '../orders/parcel-contents.ts'
 import { toShopDate } from '../state/format.ts'
 import { shopInfo } from '../state/shop-info.ts'
@@ -26,8 +27,9 @@ interface SlipProps {
 
 /** An order's packing slip. It goes into the parcel, so it's in the buyer's language and leaves out the staff note. */
 export function PackingSlip({ order }: { order: OrderWithBuyer }) {
-  const language = chooseLanguage(order.language ?? adminLanguage)
+  const language = chooseLanguage(getCachedOriginal(order)?.language ?? order.language ?? adminLanguage)
   const wording = slipWordings[language]
+  const original = getReplacedNumber(order)
   const lines = getUnreturnedLines(order)
   const pageCount = Math.max(1, Math.ceil(lines.length / maxLinesPerPage))
 
@@ -41,6 +43,7 @@ export function PackingSlip({ order }: { order: OrderWithBuyer }) {
         <Destination order={order} language={language} />
         <OrderFacts order={order} language={language} page={index + 1} pageCount={pageCount} />
       </div>
+      {original !== null && <p class="remark">{wording.replaces(original)}</p>}
       {order.data?.note && (
         <p class="remark" dir="auto">
           {order.data.note}
@@ -113,7 +116,7 @@ function OrderFacts({ order, language, page, pageCount }: SlipProps & { page: nu
     <div>
       <small>{wording.order}</small>
       <b>{wording.number(number)}</b>
-      {reference && payment === undefined && <div>{reference}</div>}
+      {reference && payment === undefined && !isReplacement(order) && <div>{reference}</div>}
       {createdAt && <div>{formatDate(createdAt, language)}</div>}
       <div>{translateTitle(getShippingMethod(order), language)}</div>
       {payment?.isTest && <b>{wording.testOrder}</b>}

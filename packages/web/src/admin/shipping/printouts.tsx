@@ -19,7 +19,14 @@ import { rememberPrintedSlips } from './outdated-slips.tsx'
 import { PackingSlip } from './packing-slip.tsx'
 import { PrintPage, type PrintPageProps } from './print-page.tsx'
 import { selectedNumbers, targetOrders } from './selection.ts'
-import { getNotes, lacksAddress, maxBatchOrders, pickupOrders, shippableOrders } from './ship-orders.ts'
+import {
+  getNotes,
+  lacksAddress,
+  lacksExpectedAddress,
+  maxBatchOrders,
+  pickupOrders,
+  shippableOrders,
+} from './ship-orders.ts'
 
 /** The slips of the selected orders, or of the orders for pickup. */
 export function BatchSlips({ isPickup }: { isPickup: boolean }) {
@@ -57,9 +64,7 @@ export function SingleSlip({ number }: { number: number }) {
 type SlipsProps = Slots<'children'> & Pick<PrintPageProps, 'load' | 'backHref'> & { orders: readonly OrderWithBuyer[] }
 
 function Slips({ orders, children, ...pageProps }: SlipsProps) {
-  // The store collects an address for every parcel. Other orders may have theirs in another system.
-  const isHeldBack = (order: OrderWithBuyer) => order.payment !== undefined && lacksAddress(order)
-  const printable = orders.filter(order => !isHeldBack(order))
+  const printable = orders.filter(order => !lacksExpectedAddress(order))
   const unaddressedCount = printable.filter(lacksAddress).length
 
   // This event also fires for the browser's own Print command.
@@ -72,7 +77,7 @@ function Slips({ orders, children, ...pageProps }: SlipsProps) {
   const notices = (
     <>
       {children}
-      <MissingAddressNotice orders={orders.filter(isHeldBack)} />
+      <MissingAddressNotice orders={orders.filter(lacksExpectedAddress)} />
       {unaddressedCount > 0 && (
         <Notice isNeutral>{t('{count} orders have no shipping address.', { count: unaddressedCount })}</Notice>
       )}

@@ -5,7 +5,7 @@ import { isForPickup } from '@bazaar/products'
 import { computed } from '@preact/signals'
 import { t } from '../../shared/i18n.ts'
 import { ordersToShip, unpaidOrders } from '../orders/order-cache.ts'
-import { formatAdjustmentTitles } from '../orders/order-helpers.ts'
+import { formatAdjustmentTitles, isReplacement } from '../orders/order-helpers.ts'
 import { hasParcel } from '../orders/parcel-contents.ts'
 import { shopInfo } from '../state/shop-info.ts'
 
@@ -16,6 +16,10 @@ export const maxBatchOrders = 500
 export const canShip = (order: OrderWithBuyer): boolean => hasItemsToShip(order) && getHoldReason(order) === null
 
 export const lacksAddress = (order: OrderWithBuyer): boolean => !isForPickup(order) && !order.buyer?.address?.line1
+
+/** Online orders and replacements get an address for every parcel. Other orders may have theirs in another system. */
+export const lacksExpectedAddress = (order: OrderWithBuyer): boolean =>
+  (order.payment !== undefined || isReplacement(order)) && lacksAddress(order)
 
 /** The orders that can be packed now, oldest first. The next two lists divide them. */
 export const shippableOrders = computed<readonly OrderWithBuyer[]>(() => ordersToShip.value.filter(canShip))

@@ -13,6 +13,7 @@ export interface SlipWording {
   readonly number: (number: number) => string
   readonly quantity: (units: string) => string
   readonly page: (page: number, pageCount: number) => string
+  readonly replaces: (original: number) => string
   readonly questions: (contact: string) => string
 }
 
@@ -29,6 +30,8 @@ export const slipWordings: Record<Language, SlipWording> = {
     number: number => `#${number}`,
     quantity: units => `Qty ${units}`,
     page: (page, pageCount) => `Page ${page} of ${pageCount}`,
+    replaces: original =>
+      `This is a replacement for order #${original}. Please use that number for questions or returns.`,
     questions: contact => `Questions or returns: ${contact}`,
   },
   de: {
@@ -43,6 +46,8 @@ export const slipWordings: Record<Language, SlipWording> = {
     number: number => `#${number}`,
     quantity: units => `${units} Stk.`,
     page: (page, pageCount) => `Seite ${page} von ${pageCount}`,
+    replaces: original =>
+      `Dies ist eine Ersatzlieferung zur Bestellung #${original}. Bitte geben Sie bei Fragen, Rücksendungen oder einem Widerruf diese Nummer an.`,
     questions: contact => `Fragen und Rücksendungen: ${contact}`,
   },
   es: {
@@ -57,6 +62,8 @@ export const slipWordings: Record<Language, SlipWording> = {
     number: number => `n.º ${number}`,
     quantity: units => `Cant.: ${units}`,
     page: (page, pageCount) => `Página ${page} de ${pageCount}`,
+    replaces: original =>
+      `Este es un envío de sustitución del pedido n.º ${original}. Usa ese número para preguntas o devoluciones.`,
     questions: contact => `Preguntas o devoluciones: ${contact}`,
   },
   fr: {
@@ -71,6 +78,8 @@ export const slipWordings: Record<Language, SlipWording> = {
     number: number => `n° ${number}`,
     quantity: units => `Qté : ${units}`,
     page: (page, pageCount) => `Page ${page} sur ${pageCount}`,
+    replaces: original =>
+      `Ceci est un envoi de remplacement pour la commande n° ${original}. Merci d’indiquer ce numéro pour toute question ou tout retour.`,
     questions: contact => `Questions ou retours : ${contact}`,
   },
 }

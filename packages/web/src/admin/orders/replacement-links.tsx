@@ -1,0 +1,62 @@
+/** Links an order and its replacements to each other. */
+import type { OrderDetails, OrderWithBuyer } from '@bazaar/contract'
+import { hasItemsToShip } from '@bazaar/contract/api/order-status'
+import { t } from '../../shared/i18n.ts'
+import { useAsyncData } from '../../shared/ui/hooks.ts'
+import { buildHref } from '../state/router.ts'
+import { Notice } from '../ui/layout.tsx'
+import { cachedOrders } from './order-cache.ts'
+import { getReplacedNumber, summarizeLines } from './order-helpers.ts'
+import { getOrderStatus } from './order-status.ts'
+import { getFirstOrderNumber, loadReplacements } from './replacements.ts'
+
+export interface Replacements {
+  /** Oldest first, including canceled ones. */
+  readonly orders: readonly OrderWithBuyer[]
+  readonly isLoading: boolean
+  readonly hasFailed: boolean
+}
+
+/** The order's replacements. For a replacement, these are the other ones of its original. */
+export function useReplacements(order: OrderDetails): Replacements {
+  const original = getFirstOrderNumber(order)
+
+  // An order whose shipping was never tracked, such as a sale in person, can't have been replaced.
+  const load = async () => (order.packed === undefined ? [] : loadReplacements(original))
+  const { data, error } = useAsyncData(load, [original])
+
+  // The cache has the replacements that were created or changed since then.
+  const known = [...(data ?? []), ...cachedOrders.value.values()].filter(
+    other => getReplacedNumber(other) === original && other.number !== order.number,
+  )
+  const orders = [...new Map(known.map(other => [other.number, other])).values()].sort((a, b) => a.number - b.number)
+  return { orders, isLoading: data === null && error === null, hasFailed: error !== null }
+}
+
+export function ReplacementList({ orders, hasFailed }: Replacements) {
+  if (hasFailed) return <Notice isAlert title={t('Couldn’t check whether this order has replacements')} />
+
+  return orders.map(order => (
+    <Notice key={order.number} isNeutral>
+      <p>
+        <a href={buildHref('orders', order.number)}>{t('Replacement #{number}', { number: order.number })}</a>
+        {' · '}
+        {hasItemsToShip(order) ? t('Not shipped yet') : getOrderStatus(order).label}
+      </p>
+      <small>{summarizeLines(order)}</small>
+    </Notice>
+  ))
+}
+
+export function ReplacementLinks({ order }: { order: OrderDetails }) {
+  const replacements = useReplacements(order)
+  const number = getReplacedNumber(order)
+  if (number === null) return <ReplacementList {...replacements} />
+
+  return (
+    <Notice isNeutral>
+      <a href={buildHref('orders', number)}>{t('Replacement for order #{number}', { number })}</a>
+      <small>{t('The payment and any refunds belong to that order.')}</small>
+    </Notice>
+  )
+}

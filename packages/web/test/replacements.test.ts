@@ -1,0 +1,87 @@
+import './fixtures/browser-globals.ts'
+import t from 'tap'
+import { planProductRefund } from '../src/admin/buyers/product-refund-plan.ts'
+import { cachedOrders } from '../src/admin/orders/order-cache.ts'
+import { getCustomerNumber, isRegisterOrder, isReplacement } from '../src/admin/orders/order-helpers.ts'
+import { canReplace, countAvailableUnits } from '../src/admin/orders/replacements.ts'
+import { getCartQuantity, setCartQuantity } from '../src/admin/register/cart.ts'
+import { finishedListeners } from '../src/admin/state/outbox.ts'
+import { openAdmin } from './fixtures/admin.ts'
+
+const mugs = { name: 'MUG', price: 8, quantity: 3, returned: 0 }
+const payment = { status: 'paid', amount: 24 }
+const buyer = { address: { line1: 'Kiln Lane 1' } }
+const createOrder = (details: object = {}) =>
+  ({ number: 7, state: 'placed', packed: true, lines: [mugs], total: 24, payment, buyer, ...details }) as never
+
+const key = 'page-replace-7-0a1b'
+const lines = [{ ...mugs, price: 0 }]
+const replacement = createOrder({
+  number: 8,
+  key,
+  reference: 'R-7',
+  customer: key,
+  lines,
+  total: 0,
+  payment: undefined,
+})
+
+t.beforeEach(() => openAdmin())
+
+t.test('only a shipped sale that still stands can be replaced', async t => {
+  for (const details of [{}, { refunded: 8 }, { payment: undefined }]) {
+    t.equal(canReplace(createOrder(details)), true, JSON.stringify(details))
+  }
+
+  for (const details of [
+    { packed: false },
+    { state: 'cancelled' },
+    { buyer: { address: null } },
+    { isErased: true },
+    { refunded: 24 },
+    { payment: { ...payment, pendingRefunds: 24 } },
+    { payment: { ...payment, requestedRefundTotal: 24 } },
+    { payment: { ...payment, delivery: { isPickup: true } } },
+    { payment: { ...payment, isTest: true } },
+    { payment: { ...payment, dispute: {} } },
+    { payment: { ...payment, withdrawnAt: '2026-12-19T00:00:00.000Z' } },
+  ]) {
+    t.equal(canReplace(createOrder(details)), false, JSON.stringify(details))
+  }
+})
+
+t.test('a replacement can be replaced until its original is refunded', async t => {
+  cachedOrders.value = new Map([[7, createOrder()]])
+  t.equal(canReplace(replacement), true)
+
+  cachedOrders.value = new Map([[7, createOrder({ refunded: 24 })]])
+  t.equal(canReplace(replacement), false)
+})
+
+t.test('the lines of a replacement share the stock and the purchase limit', async t => {
+  const others = [
+    { name: 'MUG', quantity: 2 },
+    { name: '2027', quantity: 1 },
+  ]
+  t.strictSame(
+    ['MUG', '2027', 'ARCHIVED'].map(name => countAvailableUnits(name, others)),
+    [3, 1, 0],
+  )
+})
+
+t.test('a replacement is no Register sale, and needs a look when its product is refunded', async t => {
+  t.equal(isRegisterOrder(replacement), false)
+  t.equal(getCustomerNumber(replacement), undefined)
+  t.strictSame(planProductRefund(replacement, ['MUG']), { status: 'review', reason: 'replacement' })
+})
+
+t.test("a guest's order with such a key isn't a replacement", async t => {
+  t.equal(isReplacement(createOrder({ key })), false)
+})
+
+t.test("a replacement leaves the Register's cart alone", async t => {
+  setCartQuantity('MUG', 2)
+  const request = { method: 'POST', path: '/orders', key, body: { lines } }
+  for (const listener of finishedListeners) listener(request as never, { data: replacement })
+  t.equal(getCartQuantity('MUG'), 2)
+})
