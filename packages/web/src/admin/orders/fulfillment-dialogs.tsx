@@ -22,6 +22,7 @@ import { assertUnchangedInStripe, shipOrder, updateOrderIfUnchanged } from './or
 import { manualRefundHint } from './refund-form.ts'
 import { RefundMethodField } from './refund-method-field.tsx'
 import { getDueAfterCancellation, getRefundableAmount } from './refund-plan.ts'
+import { ReplacementList } from './replacement-links.tsx'
 import { RestockField, useRestockChoice } from './restock-choice.tsx'
 import { EarlierRefunds, StripeCheckStatus, useStripeCheck } from './stripe-check.tsx'
 
@@ -151,6 +152,7 @@ export function CancelDialog({ state }: { state: DialogState }) {
   return (
     <OrderDialog state={state} title={title} action={action} dismissLabel={t('Keep order')}>
       <EarlierRefunds order={order} />
+      <ReplacementList {...restockChoice.replacements} />
       {refundsNow && canRefund(order) && methodField}
       {refundsNow && (
         <p>{method ? manualRefundHint : t('{amount} goes back to the original payment method.', values)}</p>

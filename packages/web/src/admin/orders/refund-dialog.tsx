@@ -42,6 +42,7 @@ import {
   typeAmount,
   withReturns,
 } from './refund-plan.ts'
+import { ReplacementList } from './replacement-links.tsx'
 import { RestockField, useRestockChoice } from './restock-choice.tsx'
 import { EarlierRefunds, StripeCheckStatus, useStripeCheck } from './stripe-check.tsx'
 
@@ -106,6 +107,7 @@ export function RefundDialog({ state }: { state: DialogState }) {
   return (
     <OrderDialog state={state} title={title} action={action}>
       <EarlierRefunds order={order} />
+      <ReplacementList {...restockChoice.replacements} />
       <ItemPicker order={order} quantities={quantities} onChange={selectItems} />
       {shipping > 0 && (
         <Checkbox
@@ -190,6 +192,7 @@ export function ReturnDialog({ state }: { state: DialogState }) {
 
   return (
     <OrderDialog state={state} title={title} action={action}>
+      <ReplacementList {...restockChoice.replacements} />
       <ItemPicker order={order} quantities={quantities} onChange={setQuantities} />
       <RestockField choice={restockChoice} label={t('Put items back in stock')} />
       <p class="quiet" role="status">

@@ -1,4 +1,4 @@
-/** Whether a dialog puts an order's items back in stock. If one is short or missing, that starts turned off. */
+/** Whether a dialog puts an order's items back in stock. If one is short, missing or replaced, that starts off. */
 import type { OrderDetails } from '@bazaar/contract'
 import { useState } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
@@ -8,15 +8,17 @@ import { Checkbox } from '../ui/form.tsx'
 import { Notice } from '../ui/layout.tsx'
 import { describeShortage } from './cancel-order.ts'
 import { getPossiblyLostProducts } from './missing-products.ts'
-import { getUnreturnedLines } from './order-helpers.ts'
+import { getUnreturnedLines, isReplacement } from './order-helpers.ts'
 import type { Quantities } from './refund-plan.ts'
+import { type Replacements, useReplacements } from './replacement-links.tsx'
 
 interface RestockChoice {
   readonly restock: boolean
   readonly toggle: () => void
-  /** The dialog must not be submitted until the products' counts have been checked. */
+  /** The dialog must not be submitted until the products' counts and the replacements have been checked. */
   readonly isChecking: boolean
   readonly warning: { title: string; text: string } | null
+  readonly replacements: Replacements
 }
 
 interface RestockOptions {
@@ -31,13 +33,17 @@ export function useRestockChoice(
 ): RestockChoice {
   const [chosen, setChosen] = useState<boolean | null>(null)
   const { data, error } = useAsyncData(() => findShortProducts(getUnreturnedLines(order)), [order.version])
+  const replacements = useReplacements(order)
 
   const isSelected = (name: string) => !selected?.size || selected.has(name)
   const shortNames = (data ?? []).filter(isSelected)
   const missingNames = getPossiblyLostProducts(order).filter(isSelected)
-  const warning = chooseWarning(describeShortage(order, shortNames, missingNames), error !== null)
+  const warning =
+    chooseWarning(describeShortage(order, shortNames, missingNames), error !== null) ??
+    describeReplaced(order, replacements)
   const restock = chosen ?? (isOnByDefault && warning === null)
-  return { restock, toggle: () => setChosen(!restock), isChecking: data === null && error === null, warning }
+  const isChecking = (data === null && error === null) || replacements.isLoading
+  return { restock, toggle: () => setChosen(!restock), isChecking, warning, replacements }
 }
 
 function chooseWarning(shortage: string | null, hasCheckFailed: boolean): RestockChoice['warning'] {
@@ -47,6 +53,14 @@ function chooseWarning(shortage: string | null, hasCheckFailed: boolean): Restoc
     title: shortage,
     text: t('Restocking could sell units that don’t exist. Leave it off, and then count these items again.'),
   }
+}
+
+/** A canceled replacement counts too, since the item that it was for may still be lost or broken. */
+function describeReplaced(order: OrderDetails, { orders, hasFailed }: Replacements): RestockChoice['warning'] {
+  if (isReplacement(order) && !order.packed) return null
+  if (!hasFailed && !orders.some(({ number }) => number > order.number)) return null
+
+  return { title: t('Replaced items may be lost or broken.'), text: t('Put them back in stock only if you have them.') }
 }
 
 const describeFailedCheck = (): RestockChoice['warning'] => ({
