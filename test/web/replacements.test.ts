@@ -1,5 +1,6 @@
 import t, { type Test } from 'tap'
 import { browserErrors, findAccessibilityViolations, launchBrowser, openPage } from '../support/browser.ts'
+import { FakeClock } from '../support/fake-clock.ts'
 import { startMockSmtpServer } from '../support/mocks/smtp-server.ts'
 import { buy } from '../support/store/buyer.ts'
 import { openStore, startStripe, storeOptions } from '../support/store/store-setup.ts'
@@ -13,6 +14,7 @@ const smtp = await startMockSmtpServer()
 t.teardown(() => smtp.stop())
 
 const store = new TestShop(t, storeOptions(stripe))
+const clock = new FakeClock(store)
 await store.up('--replicas', '1')
 await openStore(store, { mail: smtp.account, stripeTax: 'exclusive' })
 
@@ -36,10 +38,13 @@ const listReplacements = (number: number) => store.requestOrThrow('GET', `/order
 
 async function ship(number: number): Promise<void> {
   await store.requestOrThrow('PATCH', `/orders/${number}`, { packed: true })
-  await waitFor('the shipping email', async () => {
-    const emails = await store.requestOrThrow('GET', `/orders/${number}/emails`)
-    return emails.some(({ kind }) => kind === 'shipped') && emails.every(({ status }) => status === 'sent')
-  })
+  const listEmails = () => store.requestOrThrow('GET', `/orders/${number}/emails`)
+  await waitFor('the shipping email', async () => (await listEmails()).some(({ kind }) => kind === 'shipped'))
+
+  // The email waits for a minute, so that Undo can still cancel it.
+  clock.advance(60_000)
+  stripe.clockOffset += 60
+  await waitFor('the emails to be sent', async () => (await listEmails()).every(({ status }) => status === 'sent'))
 }
 
 async function sellMugs(): Promise<{ number: number; email: string }> {

@@ -4,7 +4,7 @@ import { getHoldReason, type HoldReason, hasItemsToShip, isAbandonedCart } from 
 import { isForPickup } from '@bazaar/products'
 import { computed } from '@preact/signals'
 import { t } from '../../shared/i18n.ts'
-import { ordersToShip, unpaidOrders } from '../orders/order-cache.ts'
+import { getCachedOriginal, ordersToShip, unpaidOrders } from '../orders/order-cache.ts'
 import { formatAdjustmentTitles, isReplacement } from '../orders/order-helpers.ts'
 import { hasParcel } from '../orders/parcel-contents.ts'
 import { shopInfo } from '../state/shop-info.ts'
@@ -60,7 +60,7 @@ export const getNotes = ({ note, data }: OrderWithBuyer): string[] => [note ?? '
 export function describeEmails(orders: readonly OrderWithBuyer[], announcement: string): string {
   const hasRecipient = orders
     .filter(hasParcel)
-    .some(({ payment, buyer, packed }) => payment !== undefined && buyer?.email && !packed)
+    .some(order => (getCachedOriginal(order) ?? order).payment !== undefined && order.buyer?.email && !order.packed)
   if (!hasRecipient || shopInfo.value?.isPaused) return ''
 
   return shopInfo.value?.sendsEmail ? announcement : t('Email isn’t set up, so customers aren’t notified.')
