@@ -93,12 +93,43 @@ t.test('Sales takes a range of days, and says what is wrong with a bad one', asy
   t.equal(
     await page.locator('.sales-by-product .sums').textContent(),
     'All products€120.00Shipping and other adjustments€21.80' +
-      'Other refunds and lost disputesYou paid back more than the value of the returned items.−€11.00' +
+      'Other refunds and lost disputes' +
+      'Refunds can differ from item prices because of discounts, shipping, tax, goodwill, or exchanges.−€11.00' +
       'Less tax−€11.00Net sales€119.80',
   )
 
   const [file] = await Promise.all([page.waitForEvent('download'), clickButton('Export')])
   t.equal(file.suggestedFilename(), 'sales-2020-09-15_2099-06-30.csv')
+})
+
+t.test('Print and Export wait until typed dates are applied', async t => {
+  const listDisabled = () => page.locator('.top button:disabled').allTextContents()
+  await goTo('sales/2020-03')
+  await page.getByText('No sales in this period').waitFor()
+
+  await page.getByLabel('Last day').fill('2020-03-15')
+  t.strictSame(await listDisabled(), ['Print', 'Export', 'Export by product'])
+  await page.getByLabel('Last day').fill('2020-03-31')
+  t.strictSame(await listDisabled(), [])
+
+  await page.getByLabel('First day').fill('2020-03-10')
+  await clickButton('Show report')
+  const [file] = await Promise.all([page.waitForEvent('download'), clickButton('Export')])
+  t.equal(file.suggestedFilename(), 'sales-2020-03-10_2020-03-31.csv')
+})
+
+t.test('a chart with few bars labels each one, with its amount', async t => {
+  const thisYear = new Date().getUTCFullYear()
+  await goTo(`sales/${thisYear - 3}-01-01_${thisYear}-12-31`)
+  await page.getByRole('heading', { name: 'Sales by year' }).waitFor()
+
+  const sales = await page.locator('.figures b').first().textContent()
+  t.strictSame(await page.locator('.labeled-chart tr').allTextContents(), [
+    `${thisYear - 3}€0.00`,
+    `${thisYear - 2}€0.00`,
+    `${thisYear - 1}€0.00`,
+    `${thisYear}${sales}`,
+  ])
 })
 
 t.test('"To ship" counts only parcels, and the Orders export ends with the tax', async t => {

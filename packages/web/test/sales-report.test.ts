@@ -159,15 +159,15 @@ const emptyReport = { ...createReport('2026-12-20', 'Kite', 0), data: [] }
 
 t.test('the difference is explained by returns only if they caused it', async t => {
   const explain = (figures: object) => explainDifference({ ...emptyReport, ...figures })
-  const less = 'You paid back less than the value of the returned items.'
+  const differs = 'Refunds can differ from item prices because of discounts, shipping, tax, goodwill, or exchanges.'
   const cameBack = 'Money came back from a failed refund or a reversed dispute.'
 
-  t.equal(explain({ refund: 20, refunded: 25 }), 'You paid back more than the value of the returned items.')
-  t.equal(explain({ refund: 20, refunded: 5 }), less)
+  t.equal(explain({ refund: 20, refunded: 25 }), differs)
+  t.equal(explain({ refund: 20, refunded: 5 }), differs)
   t.equal(explain({ refunded: -20 }), cameBack)
   t.equal(explain({ chargedBack: -30 }), cameBack)
   t.equal(explain({ refund: 20, refunded: 20, chargedBack: -30 }), cameBack)
-  t.equal(explain({ refund: 20, chargedBack: -30 }), `${less} ${cameBack}`)
+  t.equal(explain({ refund: 20, chargedBack: -30 }), `${differs} ${cameBack}`)
 })
 
 t.test('a period with only a goodwill refund has an amount to show', async t => {

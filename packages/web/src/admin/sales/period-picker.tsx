@@ -8,7 +8,13 @@ import { formatPeriod, listPeriodIds, type Period, toPeriodId } from './period.t
 /** Without a maximum, a date field takes six digits for the year. */
 const maxDate = '2999-12-31'
 
-export function PeriodPicker({ period }: { period: Period }) {
+interface PeriodPickerProps {
+  readonly period: Period
+  /** Reports whether the date fields differ from the period. */
+  readonly onEditedChange: (isEdited: boolean) => void
+}
+
+export function PeriodPicker({ period, onEditedChange }: PeriodPickerProps) {
   const ids = new Set([...listPeriodIds(), period.id])
   const [from, to] = period.range
   const select = (id: string) => navigate(buildHref('sales', id))
@@ -19,7 +25,10 @@ export function PeriodPicker({ period }: { period: Period }) {
   useLayoutEffect(() => {
     if (fromField.current) fromField.current.value = from
     if (toField.current) toField.current.value = to
+    onEditedChange(false)
   }, [period.id, from, to])
+
+  const compareDates = () => onEditedChange(fromField.current?.value !== from || toField.current?.value !== to)
 
   // A date field changes with every digit, and a long report is slow to load, so the dates wait for the button.
   const submitDates = (event: Event) => {
@@ -39,10 +48,10 @@ export function PeriodPicker({ period }: { period: Period }) {
         </select>
       </Field>
       <Field label={t('First day')}>
-        <input type="date" ref={fromField} max={maxDate} />
+        <input type="date" ref={fromField} max={maxDate} onInput={compareDates} />
       </Field>
       <Field label={t('Last day')}>
-        <input type="date" ref={toField} max={maxDate} />
+        <input type="date" ref={toField} max={maxDate} onInput={compareDates} />
       </Field>
       <Button type="submit" label={t('Show report')} />
     </form>

@@ -74,16 +74,16 @@ export function splitNetPayments(report: Sales): { products: number; adjustments
 export const hasNetPayments = (report: Sales): boolean =>
   Object.values(splitNetPayments(report)).some(amount => amount !== 0)
 
-/** Says why the `difference` of `splitNetPayments` isn't zero. */
+/** Says what can be in the `difference` of `splitNetPayments`. The report doesn't tell the causes apart. */
 export function explainDifference(report: Sales): string {
-  if (sumOtherRefunds(report) > 0) return t('You paid back more than the value of the returned items.')
-
   // A total is negative if money that was paid back in an earlier period has come back in this one.
   const totals = [report.refunded, report.chargedBack]
   const paidBack = sumAmounts(totals.filter(total => total > 0))
 
   const reasons: string[] = []
-  if (paidBack < report.refund) reasons.push(t('You paid back less than the value of the returned items.'))
+  if (paidBack !== report.refund) {
+    reasons.push(t('Refunds can differ from item prices because of discounts, shipping, tax, goodwill, or exchanges.'))
+  }
   if (totals.some(total => total < 0)) reasons.push(t('Money came back from a failed refund or a reversed dispute.'))
   return reasons.join(' ')
 }

@@ -17,10 +17,24 @@ const titles = {
   year: t('Sales by year'),
 }
 
+/** A chart with up to this many bars labels each one. */
+const maxLabeledBars = 12
+
+type Bar = Bucket & { amount: number }
+
 export function SalesChart({ period, payments }: { period: Period; payments: readonly Payment[] }) {
   const bars = useMemo(() => sumByBucket(listBuckets(period), payments), [period.id, payments])
   const highest = bars.reduce((best, bar) => (bar.amount > best.amount ? bar : best))
   const title = titles[chooseBucketUnit(period)]
+
+  if (bars.length <= maxLabeledBars) {
+    return (
+      <Card title={title}>
+        <LabeledBars bars={bars} highestAmount={highest.amount} />
+      </Card>
+    )
+  }
+
   const summary = t('Highest: {when}, {amount}', { when: highest.label, amount: formatCurrency(highest.amount) })
 
   return (
@@ -42,7 +56,22 @@ export function SalesChart({ period, payments }: { period: Period; payments: rea
   )
 }
 
-function sumByBucket(buckets: readonly Bucket[], payments: readonly Payment[]): (Bucket & { amount: number })[] {
+/** These bars are horizontal, so that their labels and amounts fit on a phone. */
+const LabeledBars = ({ bars, highestAmount }: { bars: readonly Bar[]; highestAmount: number }) => (
+  <table class="labeled-chart">
+    <tbody>
+      {bars.map(({ prefix, label, amount }) => (
+        <tr key={prefix}>
+          <th scope="row">{label}</th>
+          <td>{amount > 0 && <i style={{ width: `${(amount / highestAmount) * 100}%` }} />}</td>
+          <td>{formatCurrency(amount)}</td>
+        </tr>
+      ))}
+    </tbody>
+  </table>
+)
+
+function sumByBucket(buckets: readonly Bucket[], payments: readonly Payment[]): Bar[] {
   // The Swedish locale writes dates as ISO 8601 does.
   const formatTime = createTimeFormatter(shopTimeZone.value, 'sv-SE', { dateStyle: 'short', timeStyle: 'short' })
   const prefixLength = buckets[0]?.prefix.length

@@ -27,6 +27,8 @@ export function SalesView() {
   const { report, error: loadError } = useSalesReport(isRangeValid ? period.range : null)
   const [exportError, setExportError] = useState<ApiRequestError | null>(null)
   const error = exportError ?? loadError
+  const [isPeriodEdited, setPeriodEdited] = useState(false)
+  const canExport = isRangeValid && !isPeriodEdited
 
   // The report on screen may be a few seconds old.
   const exportPayments = async () => {
@@ -41,20 +43,21 @@ export function SalesView() {
   return (
     <div class="narrow sales">
       <PageHeader title={t('Sales')}>
-        <Button label={t('Print')} disabled={report === null} onClick={() => printPage()} />
+        <Button label={t('Print')} disabled={report === null || isPeriodEdited} onClick={() => printPage()} />
         <Button
           label={t('Export')}
-          disabled={!isRangeValid}
+          disabled={!canExport}
           onClick={async () => setExportError(await catchApiError(exportPayments))}
         />
         <Button
           label={t('Export by product')}
-          disabled={!isRangeValid}
+          disabled={!canExport}
           onClick={async () => setExportError(await catchApiError(exportProducts))}
         />
       </PageHeader>
       <div class="stack">
-        <PeriodPicker period={period} />
+        <PeriodPicker period={period} onEditedChange={setPeriodEdited} />
+        {isPeriodEdited && <small role="status">{t('Click Show report to see, print, or export these dates.')}</small>}
         {rangeProblem && <Notice isAlert>{rangeProblem}</Notice>}
         {error && (
           <Notice isAlert title={t('Couldn’t load the sales.')}>
