@@ -463,6 +463,28 @@ t.test('an email is promised only with an email account, and only for online ord
   t.equal(await footer.innerText(), 'Oldest first.')
 })
 
+t.test('a warning neither covers nor moves an order, and a missing item is not restocked', async t => {
+  await store.requestOrThrow('PUT', '/products/VASE', { title: 'Vase', price: 95, quantity: 1 })
+  const vaseOrder = { lines: [{ name: 'VASE', quantity: 1 }, ...lines], packed: false }
+  const { number } = await store.requestOrThrow('POST', '/orders', vaseOrder)
+  const viewport = { width: 375, height: 667 }
+  const phone = await openPage(t, browser, `${store.url}/shop#token=${store.adminToken}`, { viewport })
+  await phone.evaluate("location.hash = 'ship'")
+  const before = await phone.locator('.parcels').boundingBox()
+
+  await store.requestOrThrow('PATCH', `/orders/${number}`, { data: { missing: 'VASE' } })
+  const warning = await phone.locator('.alert', { hasText: 'Vase is missing' }).boundingBox()
+  const list = await phone.locator('.parcels').boundingBox()
+  t.equal(list.y, before.y)
+  t.ok(warning.y >= list.y + list.height, 'the warning is below the last order')
+  t.equal(await phone.getByRole('button', { name: 'Show warnings' }).count(), 1)
+
+  await phone.evaluate(`location.hash = 'orders/${number}'`)
+  await phone.getByRole('button', { name: 'Cancel order' }).click()
+  t.equal(await phone.getByLabel('Put 4 items back in stock').isChecked(), false)
+  t.equal(await phone.getByText('Reported missing during packing: Vase.').count(), 1)
+})
+
 t.test('the browser logged no errors', async t => {
   t.strictSame(browserErrors, [])
 })

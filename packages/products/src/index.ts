@@ -23,6 +23,7 @@ export type {
 export { formatErrorList, formatTruncatedList, type ImportedProduct, quoteValue } from './model/validation.ts'
 export { formatLabelsCsv, needsParcel, selectLabelOrders, splitLabelFiles } from './shipping/labels.ts'
 export { describeObstacle, isForPickup } from './shipping/obstacles.ts'
+export { hasSameRecipient } from './shipping/recipients.ts'
 export { parseTrackingFile, type TrackingFile } from './shipping/tracking-file.ts'
 export { planTracking, type TrackingPlan } from './shipping/tracking-plan.ts'
 export { estimateDaysOfStock, salesLookbackDays } from './stock-forecast.ts'

@@ -36,3 +36,22 @@ t.test('importing a file again ships nothing more', async t => {
     { row: 3, isImported: false },
   ])
 })
+
+t.test('two orders share a tracking number only if they go to the same person and address', async t => {
+  const address = { line1: 'Gleisweg 9', line2: null, postal_code: '04229', city: 'Leipzig', country: 'DE' }
+  const buyer = { name: 'Kim Lee', address }
+  const ship = async (first: object, second: object) =>
+    (await plan('1,A1\n2,A1\n', { 1: createOrder(1, first), 2: createOrder(2, second) })).shipped
+
+  t.strictSame(await ship({ buyer }, { buyer }), [1, 2])
+  t.strictSame(await ship({ buyer }, { buyer: { name: 'kim  LEE ', address: { ...address, line2: '' } } }), [1, 2])
+  t.strictSame(await ship({ buyer, packed: true, tracking: { carrier: '', number: 'A1' } }, { buyer }), [2])
+
+  t.strictSame(await ship({ buyer }, { buyer: { name: 'Jo Lee', address } }), [1])
+  for (const field of ['line1', 'line2', 'postal_code', 'city', 'state', 'country']) {
+    t.strictSame(await ship({ buyer }, { buyer: { ...buyer, address: { ...address, [field]: 'AT' } } }), [1], field)
+  }
+
+  const withoutAddress = { buyer: { ...buyer, address: null } }
+  t.strictSame(await ship(withoutAddress, withoutAddress), [1])
+})

@@ -2,6 +2,7 @@ import type { OrderWithBuyer } from '@bazaar/contract'
 import { normalizeTrackingNumber, type Tracking } from '@bazaar/contract/api/shipping'
 import { phrase } from '../model/phrase.ts'
 import { describeObstacle, isForPickup } from './obstacles.ts'
+import { hasSameRecipient } from './recipients.ts'
 import type { TrackingFile, TrackingProblem, TrackingRow } from './tracking-file.ts'
 
 export interface TrackingPlan {
@@ -22,7 +23,7 @@ export function planTracking(
   const skipped: TrackingPlan['skipped'][number][] = [...problems]
   const rowsByOrder = new Map<number, number>()
   // Imported rows keep their numbers, or a second import would give a repeated number to the next order.
-  const rowsByTrackingNumber = new Map(rows.filter(isImported).map(({ number, row }) => [number, row]))
+  const rowsByTrackingNumber = new Map(rows.filter(isImported).map(row => [row.number, row]))
 
   const findProblem = (order: OrderWithBuyer, trackingNumber: string): string | null => {
     const isShippedWithoutTracking = order.state === 'placed' && order.packed === true && !order.tracking
@@ -34,8 +35,9 @@ export function planTracking(
     const orderRow = rowsByOrder.get(order.number)
     if (orderRow !== undefined) return phrase('This order is already in row {row}.', { row: orderRow })
 
-    const row = rowsByTrackingNumber.get(trackingNumber)
-    return row === undefined ? null : phrase('This tracking number is already in row {row}.', { row })
+    const other = rowsByTrackingNumber.get(trackingNumber)
+    if (other === undefined || hasSameRecipient(order, findOrder(other.order))) return null
+    return phrase('This tracking number is already in row {row}.', { row: other.row })
   }
 
   for (const current of rows) {
@@ -53,7 +55,7 @@ export function planTracking(
     }
 
     shipments.push({ row, order, tracking: { carrier, number } })
-    rowsByTrackingNumber.set(number, row)
+    rowsByTrackingNumber.set(number, current)
     rowsByOrder.set(order.number, row)
   }
 

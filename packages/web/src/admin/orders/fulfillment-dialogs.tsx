@@ -9,6 +9,7 @@ import {
 } from '@bazaar/contract/api/shipping'
 import { useId, useState } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
+import { useAsyncData } from '../../shared/ui/hooks.ts'
 import { formatCurrency } from '../state/format.ts'
 import { Field, TextField } from '../ui/fields.tsx'
 import { Notice } from '../ui/layout.tsx'
@@ -25,6 +26,7 @@ import { getDueAfterCancellation, getRefundableAmount } from './refund-plan.ts'
 import { ReplacementList } from './replacement-links.tsx'
 import { RestockField, useRestockChoice } from './restock-choice.tsx'
 import { EarlierRefunds, StripeCheckStatus, useStripeCheck } from './stripe-check.tsx'
+import { willCustomerSeeTracking } from './tracking-visibility.ts'
 
 /** Ships an order with an optional tracking number, or corrects the tracking of one that has shipped. */
 export function TrackingDialog({ state }: { state: DialogState }) {
@@ -32,6 +34,10 @@ export function TrackingDialog({ state }: { state: DialogState }) {
   const [typedNumber, setTypedNumber] = useState(order.tracking?.number ?? '')
   const [typedCarrier, setTypedCarrier] = useState<string | null>(null)
   const carrierListId = useId()
+  const { data: reachesCustomer } = useAsyncData(
+    () => willCustomerSeeTracking(order),
+    [order.packed, order.buyer?.email],
+  )
 
   const number = normalizeTrackingNumber(typedNumber)
   const isValid = number === '' || isValidTrackingNumber(number)
@@ -65,7 +71,11 @@ export function TrackingDialog({ state }: { state: DialogState }) {
       />
       <TextField
         label={t('Carrier')}
-        hint={t('With a carrier from the list, the customer gets a tracking link.')}
+        hint={
+          reachesCustomer
+            ? t('With a carrier from the list, the customer gets a tracking link.')
+            : t('With a carrier from the list, you can track the parcel from this order.')
+        }
         list={carrierListId}
         maxLength={maxCarrierLength}
         value={carrier}

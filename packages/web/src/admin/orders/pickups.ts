@@ -5,8 +5,10 @@ import { maxOrdersPerPage } from '@bazaar/contract/api/limits'
 import { isAwaitingPickup } from '@bazaar/contract/api/order-status'
 import { computed } from '@preact/signals'
 import { apiGetAll, requestConcurrently } from '../../shared/api.ts'
-import { serverNow } from '../../shared/clock.ts'
+import { dayMs, serverNow } from '../../shared/clock.ts'
 import { t } from '../../shared/i18n.ts'
+import { toShopDate } from '../state/format.ts'
+import { today } from '../state/time-zone.ts'
 import { showToast } from '../ui/toast-state.ts'
 import { cachedOrders, cacheFetchedOrders, cacheOrders, loadOrder } from './order-cache.ts'
 import { sendOrderUpdate, updateOrderIfUnchanged } from './order-updates.ts'
@@ -23,6 +25,14 @@ export async function loadReadyPickups(): Promise<void> {
   const readyNumbers = new Set(orders.map(({ number }) => number))
   const stale = readyPickups.peek().filter(({ number }) => !readyNumbers.has(number))
   await requestConcurrently(stale, ({ number }) => loadOrder(number))
+}
+
+/** Says how long a ready order has waited. Returns null if the time when it became ready is unknown. */
+export function describePickupWait({ shippedAt }: OrderDetails): string | null {
+  if (shippedAt === undefined) return null
+
+  const count = (Date.parse(today.value) - Date.parse(toShopDate(shippedAt))) / dayMs
+  return count > 0 ? t('Waiting for {count} days', { count }) : t('Became ready today')
 }
 
 /** Records the handover, and offers Undo. */

@@ -15,9 +15,10 @@ import { getOtherPacker } from './packing-claims.ts'
 import { canShip, getNotes, getRecipient, getShippingMethod, lacksExpectedAddress } from './ship-orders.ts'
 
 type OrderProps = { order: OrderWithBuyer }
+type RecipientProps = OrderProps & { detail?: string | null; warning?: string | null }
 
 /** Who gets the order and how, as a link to the order. `warning` replaces the reason why it can't be shipped. */
-export function Recipient({ order, warning = describeObstacle(order) }: OrderProps & { warning?: string | null }) {
+export function Recipient({ order, detail, warning = describeObstacle(order) }: RecipientProps) {
   const facts = [`#${order.number}`, getCountryName(order.buyer?.address?.country ?? ''), getShippingMethod(order)]
   const isOpen = canShip(order)
   const otherPacker = isOpen ? getOtherPacker(order) : undefined
@@ -26,6 +27,7 @@ export function Recipient({ order, warning = describeObstacle(order) }: OrderPro
     <a class="who" href={buildHref('orders', order.number)}>
       <b>{getRecipient(order)}</b> {order.payment?.isTest && <Badge tone="test">{t('Test')}</Badge>}
       <small>{facts.filter(Boolean).join(' · ')}</small>
+      {detail && <small>{detail}</small>}
       {getNotes(order).map(note => (
         <small key={note}>{t('Note: {note}', { note })}</small>
       ))}

@@ -6,7 +6,7 @@ import { useAction } from '../../shared/ui/hooks.ts'
 import { cachedOrders } from '../orders/order-cache.ts'
 import { parseOrderSearch } from '../orders/order-search.ts'
 import { explainingConflicts } from '../orders/order-updates.ts'
-import { markAsPickedUp, readyPickups } from '../orders/pickups.ts'
+import { describePickupWait, markAsPickedUp, readyPickups } from '../orders/pickups.ts'
 import { Button } from '../ui/button.tsx'
 import { SearchField } from '../ui/fields.tsx'
 import { ErrorAlert } from '../ui/form.tsx'
@@ -65,7 +65,11 @@ function ReadyPickupRow({ order }: { order: OrderWithBuyer }) {
   return (
     <li class={isWaiting ? 'stack' : 'stack closed'}>
       <div class="row between">
-        <Recipient order={order} warning={describeWarning(order)} />
+        <Recipient
+          order={order}
+          detail={isWaiting ? describePickupWait(order) : null}
+          warning={describeWarning(order)}
+        />
         {isWaiting && <Button variant="primary" aria-busy={isBusy} onClick={handOver} label={t('Mark as picked up')} />}
         {isPickedUp(order) && <Badge>{t('Picked up')}</Badge>}
       </div>

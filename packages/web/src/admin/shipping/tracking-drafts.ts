@@ -5,6 +5,7 @@ import {
   normalizeTrackingNumber,
   type Tracking,
 } from '@bazaar/contract/api/shipping'
+import { hasSameRecipient } from '@bazaar/products'
 import { t } from '../../shared/i18n.ts'
 import { persistedSignal, safeLocalStorage, setMapEntry } from '../../shared/storage.ts'
 import { shippableOrders } from './ship-orders.ts'
@@ -40,10 +41,10 @@ export function acceptScannedLabel(orderNumber: number, code: string): string | 
   const number = normalizeTrackingNumber(code)
   if (!isValidTrackingNumber(number)) return t('That isn’t a tracking number. Scan another barcode on the label.')
 
-  const otherOrder = shippableOrders
-    .peek()
-    .find(order => order.number !== orderNumber && getTracking(order.number)?.number === number)
-  if (otherOrder !== undefined) {
+  const orders = shippableOrders.peek()
+  const scannedOrder = orders.find(order => order.number === orderNumber)
+  const otherOrder = orders.find(order => order !== scannedOrder && getTracking(order.number)?.number === number)
+  if (otherOrder !== undefined && !hasSameRecipient(otherOrder, scannedOrder)) {
     return t('That label belongs to order #{number}.', { number: String(otherOrder.number) })
   }
 

@@ -1,0 +1,51 @@
+import './fixtures/browser-globals.ts'
+import t from 'tap'
+import { cacheOrders } from '../src/admin/orders/order-cache.ts'
+import { describePickupWait } from '../src/admin/orders/pickups.ts'
+import { willCustomerSeeTracking } from '../src/admin/orders/tracking-visibility.ts'
+import { acceptScannedLabel } from '../src/admin/shipping/tracking-drafts.ts'
+import { openAdmin } from './fixtures/admin.ts'
+import { mockApi } from './fixtures/api.ts'
+
+const lines = [{ name: 'MUG', price: 8, quantity: 1, returned: 0 }]
+const buyer = { name: 'Kim Lee', email: 'kim@example.org', address: { line1: 'Gleisweg 9' } }
+const online = { payment: { status: 'paid', amount: 8 } }
+const createOrder = (details: object = {}) =>
+  ({ number: 7, state: 'placed', packed: false, lines, buyer, ...details }) as never
+
+t.beforeEach(() => openAdmin({ sendsEmail: true }))
+
+t.test('tracking is promised for an online order, but not for one from the Register or the API', async t => {
+  t.equal(await willCustomerSeeTracking(createOrder(online)), true)
+  t.equal(await willCustomerSeeTracking(createOrder({ key: 'page-1' })), false)
+  t.equal(await willCustomerSeeTracking(createOrder()), false)
+})
+
+t.test('tracking is promised for a replacement only if its shipping email is still to come', async t => {
+  const isPromised = (original: object, replacement: object = {}) => {
+    mockApi({ data: createOrder({ number: 3, ...original }) })
+    return willCustomerSeeTracking(createOrder({ key: 'page-replace-3-abc123', ...replacement }))
+  }
+
+  t.equal(await isPromised(online), true)
+  t.equal(await isPromised({ key: 'page-1' }), false)
+  t.equal(await isPromised(online, { packed: true }), false)
+  t.equal(await isPromised(online, { buyer: { ...buyer, email: null } }), false)
+
+  openAdmin({ sendsEmail: false })
+  t.equal(await isPromised(online), false)
+})
+
+t.test('a label can be scanned for a second order to the same recipient', async t => {
+  const toNeighbor = createOrder({ number: 3, buyer: { ...buyer, name: 'Jo Park' } })
+  cacheOrders([createOrder({ number: 1 }), createOrder({ number: 2 }), toNeighbor])
+
+  const problems = [1, 2, 3].map(number => acceptScannedLabel(number, '1Z999AA10123456784'))
+  t.strictSame(problems, [null, null, 'That label belongs to order #1.'])
+})
+
+t.test("a pickup's wait is counted in the shop's days", async t => {
+  t.equal(describePickupWait(createOrder({ shippedAt: '2026-12-20T11:30:00Z' })), 'Became ready today')
+  t.equal(describePickupWait(createOrder({ shippedAt: '2026-12-18T10:30:00Z' })), 'Waiting for 3 days')
+  t.equal(describePickupWait(createOrder()), null)
+})
