@@ -50,7 +50,7 @@ async function ship(number: number): Promise<void> {
 async function sellMugs(): Promise<{ number: number; email: string }> {
   const email = `buyer${++buyerCount}@example.org`
   const cart = { lines: [{ name: 'Blue', quantity: 2 }], delivery: 'To Germany', language: 'de' }
-  const { number } = await buy(store, stripe, cart, { email })
+  const { number } = await buy(store, stripe, cart, { email, tax: 400 })
   await store.waitForOrder(number, 'to be confirmed', ({ payment }) => payment?.emailStatus === 'sent')
   await ship(number)
   return { number, email }
@@ -68,9 +68,9 @@ async function waitForReplacement(number: number): Promise<void> {
   await store.waitForOrder(number, 'to have an address', order => 'buyer' in order)
 }
 
-async function readMoney(): Promise<number[]> {
+async function readMoney(): Promise<Record<string, number>> {
   const { total, charged, refunded, tax } = await store.getSales()
-  return [total, charged, refunded, tax]
+  return { total, charged, refunded, tax }
 }
 
 /** The shop gets the page's orders, but the page gets no response until `meanwhile` has finished. */
@@ -127,7 +127,7 @@ for (const [mishap, create] of Object.entries(mishaps)) {
     t.strictSame(await store.getOrder(number), original)
     t.strictSame(await readMoney(), money)
     t.equal(await store.getStock('Green'), stock - 1)
-    t.equal(money[0], 40 * buyerCount)
+    t.hasStrict(money, { total: 40 * buyerCount, tax: 4 * buyerCount })
   })
 }
 

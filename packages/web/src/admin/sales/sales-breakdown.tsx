@@ -48,7 +48,10 @@ export function SalesSummary({ report }: { report: Sales }) {
 export function PaymentMethods({ payments }: { payments: readonly Payment[] }) {
   const getLabel = ({ payment = '', isOnline }: Payment) =>
     paymentMethodLabels.get(payment) ?? (isOnline && payment !== 'other' ? t('Online store') : t('Other'))
-  const paymentsByMethod = Map.groupBy(payments, getLabel)
+
+  // An order at no charge, such as a replacement, has no payment method.
+  const nonzeroPayments = payments.filter(({ amount }) => amount !== 0)
+  const paymentsByMethod = Map.groupBy(nonzeroPayments, getLabel)
   if (paymentsByMethod.size < 2) return null
 
   return (
