@@ -3,7 +3,6 @@ import { allowForLaterCounts } from '../src/products/later-counts.ts'
 
 t.test("a count that someone saved during the import's prompt isn't applied twice", async t => {
   const client = {
-    listProducts: () => [{ name: 'MUG', quantity: 39, onShelf: 39 }],
     getProductHistory: () => [
       { at: '2026-12-20T10:02:00.000Z', what: 'sold', change: -1 },
       { at: '2026-12-20T10:01:00.000Z', what: 'counted', change: -10 },

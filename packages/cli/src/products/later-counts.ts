@@ -1,6 +1,5 @@
 import type { ImportPlan } from '@bazaar/products'
 import type { ShopConnection } from '../shop/shop-connection.ts'
-import { fetchAllProducts } from './catalog.ts'
 
 type Counts = ImportPlan['counts']
 
@@ -9,14 +8,9 @@ type Counts = ImportPlan['counts']
  * the difference isn't applied twice. Sales and deliveries since then still change the imported count.
  */
 export async function allowForLaterCounts(shop: ShopConnection, counts: Counts, since: string): Promise<Counts> {
-  if (counts.length === 0) return counts
-
-  const products = await fetchAllProducts(shop)
-  const onHand = new Map(products.map(({ name, quantity, onShelf = quantity }) => [name, onShelf]))
-
   const updated: Counts = []
   for (const count of counts) {
-    const correction = onHand.get(count.name) === count.seen ? 0 : await sumCountsSince(shop, count.name, since)
+    const correction = await sumCountsSince(shop, count.name, since)
     updated.push({ ...count, seen: Math.max(0, count.seen + correction) })
   }
   return updated
