@@ -4,7 +4,7 @@ import t from 'tap'
 import { planCancellation } from '../src/admin/orders/cancel-order.ts'
 import { missingProducts } from '../src/admin/orders/missing-products.ts'
 import { cachedOrders, cacheOrders } from '../src/admin/orders/order-cache.ts'
-import { markProductFound } from '../src/admin/shipping/packing-claims.ts'
+import { markProductFound, reportMissingProduct } from '../src/admin/shipping/packing-claims.ts'
 import { openAdmin } from './fixtures/admin.ts'
 import { mockApi } from './fixtures/api.ts'
 
@@ -65,4 +65,23 @@ t.test('finding a product also clears the report of an order on hold', async t =
   const { requests } = mockApi({ data: addOrder(1, { ...reported, ...withdrawn }) })
   await markProductFound('VASE')
   t.strictSame(requests, [['PATCH /orders/1', { data: { missing: null } }]])
+})
+
+t.test("an ended alert doesn't come back for a later order", async t => {
+  addOrder(1, { ...reported, ...vaseRemoved, updatedAt: '2026-12-19T10:00:00Z' })
+  t.equal(await isRestocked(addOrder(2, { createdAt: '2026-12-20T10:00:00Z' })), true)
+  t.strictSame([...missingProducts.value], [])
+})
+
+t.test('a report is copied to the other orders that wait for the product, unless they are being packed', async t => {
+  const [first, second] = [addOrder(1), addOrder(2, { data: { missing: 'MUG' } })]
+  addOrder(3, { lines: [mug] })
+  addOrder(4, { data: { packer: 'Kim' } })
+
+  const { requests } = mockApi({ data: first }, { data: second })
+  await reportMissingProduct(first, 'VASE')
+  t.strictSame(requests, [
+    ['PATCH /orders/1', { data: { packer: null, missing: 'VASE' } }],
+    ['PATCH /orders/2', { data: { missing: 'MUG\nVASE' } }],
+  ])
 })

@@ -16,14 +16,11 @@ export const missingProducts = computed(() => new Set(splitNames(missingProductN
 /** As text, so that an unrelated order event doesn't make a new set and render every row. */
 const missingProductNames = computed(() => {
   const orders = ordersToShip.value.filter(order => getHoldReason(order) === null)
-  const awaitedNames = new Set(orders.flatMap(getUnreturnedNames))
-  return orders
-    .flatMap(getReportedMissing)
-    .filter(name => awaitedNames.has(name))
-    .join('\n')
+  const reporters = orders.filter(order => getReportedMissing(order).length > 0)
+  return [...new Set(orders.flatMap(order => findReportedNames(order, reporters)))].join('\n')
 })
 
-const getUnreturnedNames = (order: OrderDetails): string[] => getUnreturnedLines(order).map(({ name }) => name)
+export const getUnreturnedNames = (order: OrderDetails): string[] => getUnreturnedLines(order).map(({ name }) => name)
 
 const splitNames = (text = ''): string[] => (text === '' ? [] : text.split('\n'))
 
@@ -38,6 +35,14 @@ export const getMissingProducts = (order: OrderDetails): string[] =>
  */
 export function getPossiblyLostProducts(order: OrderDetails): string[] {
   const isOnShelf = order.packed === false || order.state === 'held'
-  const reportedNames = new Set([order, ...(isOnShelf ? ordersToShip.value : [])].flatMap(getReportedMissing))
-  return getUnreturnedNames(order).filter(name => reportedNames.has(name))
+  return findReportedNames(order, [order, ...(isOnShelf ? ordersToShip.value : [])])
+}
+
+/** Once an item is removed from the order that reported it, the report doesn't apply to orders that are placed later. */
+function findReportedNames(order: OrderDetails, reporters: readonly OrderDetails[]): string[] {
+  const applies = (reporter: OrderDetails, name: string) =>
+    getReportedMissing(reporter).includes(name) &&
+    (getUnreturnedNames(reporter).includes(name) || (order.createdAt ?? '') <= (reporter.updatedAt ?? ''))
+
+  return getUnreturnedNames(order).filter(name => reporters.some(reporter => applies(reporter, name)))
 }
