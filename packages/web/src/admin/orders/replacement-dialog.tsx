@@ -16,6 +16,7 @@ import { ActionError, closeDialog, type DialogState, OrderDialog } from './order
 import { getLineTitle } from './order-helpers.ts'
 import { describeLine, ItemRow } from './order-items.tsx'
 import { loadSkusWithoutShipping, needsShipping } from './parcel-contents.ts'
+import { getOutstandingRefund } from './refund-plan.ts'
 import { ReplacementList, useReplacements } from './replacement-links.tsx'
 import {
   canReplace,
@@ -25,6 +26,7 @@ import {
   type ReplacementLine,
   sendReplacement,
 } from './replacements.ts'
+import { EarlierRefunds } from './stripe-check.tsx'
 
 type Variant = { name: string; label: string }
 
@@ -65,6 +67,10 @@ export function ReplacementDialog({ state }: { state: DialogState }) {
   return (
     <OrderDialog state={state} title={title} action={action}>
       <ReplacementList {...earlier} />
+      <EarlierRefunds order={order} />
+      {getOutstandingRefund(order) > 0 && (
+        <p>{t('A refund is still due. If this replacement takes its place, mark the order as settled afterward.')}</p>
+      )}
       <ul class="items">
         {order.lines
           .filter(({ name }) => needsShipping(name))

@@ -21,11 +21,11 @@ export interface Replacements {
 export function useReplacements(order: OrderDetails): Replacements {
   const original = getFirstOrderNumber(order)
 
-  // An order whose shipping was never tracked, such as a sale in person, can't have been replaced.
+  // An order that never went through Ship, such as a sale in person, can't have been replaced.
   const load = async () => (order.packed === undefined ? [] : loadReplacements(original))
   const { data, error } = useAsyncData(load, [original])
 
-  // The cache has the replacements that were created or changed since then.
+  // The cache has the replacements that were created or changed since that request.
   const known = [...(data ?? []), ...cachedOrders.value.values()].filter(
     other => getReplacedNumber(other) === original && other.number !== order.number,
   )

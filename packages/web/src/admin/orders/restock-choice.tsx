@@ -1,4 +1,4 @@
-/** Whether a dialog puts an order's items back in stock. If one is short, missing or replaced, that starts off. */
+/** Whether a dialog puts an order's items back in stock. By default, it doesn't if one is short, missing or replaced. */
 import type { OrderDetails } from '@bazaar/contract'
 import { useState } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
@@ -55,7 +55,10 @@ function chooseWarning(shortage: string | null, hasCheckFailed: boolean): Restoc
   }
 }
 
-/** A canceled replacement counts too, since the item that it was for may still be lost or broken. */
+/**
+ * Warns if a later order has replaced this one, even a canceled one, since the item may still be lost or broken. The
+ * items of a replacement that hasn't shipped are on the shelf.
+ */
 function describeReplaced(order: OrderDetails, { orders, hasFailed }: Replacements): RestockChoice['warning'] {
   if (isReplacement(order) && !order.packed) return null
   if (!hasFailed && !orders.some(({ number }) => number > order.number)) return null

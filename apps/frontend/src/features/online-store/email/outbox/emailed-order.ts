@@ -34,7 +34,7 @@ export async function resolveReplacement(
   return { ...order, replacedNumber: original.number, payment: { sessionId, status, isTest } }
 }
 
-/** A replacement has its own name and addresses. What only a checkout can tell comes from the original. */
+/** A replacement has its own name and addresses. The language and the payer come from the original's checkout. */
 export async function findEmailedBuyer(
   { number, replacedNumber }: Pick<EmailedOrder, 'number' | 'replacedNumber'>,
   buyers: Pick<BuyerDirectory, 'get'>,

@@ -165,7 +165,7 @@ function describePurchase(context: Context): Block[] {
   ]
 }
 
-/** A replacement has no page. The original's shows another parcel, and its link is a secret of that order's buyer. */
+/** A replacement has no page. The original's link is a secret, and this email may go to another address. */
 function getOrderUrl({ order, record }: Context): string | null {
   return order.replacedNumber === undefined ? record.orderUrl : null
 }
