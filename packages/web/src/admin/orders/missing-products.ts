@@ -38,7 +38,10 @@ export function getPossiblyLostProducts(order: OrderDetails): string[] {
   return findReportedNames(order, [order, ...(isOnShelf ? ordersToShip.value : [])])
 }
 
-/** Once an item is removed from the order that reported it, the report doesn't apply to orders that are placed later. */
+/**
+ * The order's products that any of `reporters` has reported missing. If the item was removed from the reporting order,
+ * its report applies only to orders from before that order's last change, since later ones may be for new stock.
+ */
 function findReportedNames(order: OrderDetails, reporters: readonly OrderDetails[]): string[] {
   const applies = (reporter: OrderDetails, name: string) =>
     getReportedMissing(reporter).includes(name) &&

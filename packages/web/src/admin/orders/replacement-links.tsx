@@ -21,7 +21,7 @@ export interface Replacements {
 export function useReplacements(order: OrderDetails): Replacements {
   const original = getFirstOrderNumber(order)
 
-  // An order that never went through Ship, such as a sale in person, can't have been replaced.
+  // An order that needs no shipping, such as a sale in person, can't have been replaced.
   const load = async () => (order.packed === undefined ? [] : loadReplacements(original))
   const { data, error } = useAsyncData(load, [original])
 

@@ -55,10 +55,7 @@ function chooseWarning(shortage: string | null, hasCheckFailed: boolean): Restoc
   }
 }
 
-/**
- * Warns if a later order has replaced this one, even a canceled one, since the item may still be lost or broken. The
- * items of a replacement that hasn't shipped are on the shelf.
- */
+/** Warns if the order was replaced. Its items may be lost or broken even if that replacement was then canceled. */
 function describeReplaced(order: OrderDetails, { orders, hasFailed }: Replacements): RestockChoice['warning'] {
   if (isReplacement(order) && !order.packed) return null
   if (!hasFailed && !orders.some(({ number }) => number > order.number)) return null
