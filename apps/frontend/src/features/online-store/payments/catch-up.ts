@@ -21,6 +21,12 @@ import type { Settler } from './settler.ts'
 import { withPayment } from './store-orders.ts'
 import type { TestOrders } from './test-orders.ts'
 
+/**
+ * A lost order with a higher number counts as edited in Stripe, because skipping numbers can't be undone. The limit has
+ * room for the highest `restore --next-number`, 10^12, and for the tenth that another restore skips.
+ */
+const maxLostOrderNumber = 1.2e12
+
 /** How long a checkout waits for the catch-up to finish. If catching up takes longer, the seller also gets an alert. */
 const maxQuietMs = 20_000
 
@@ -261,7 +267,8 @@ export class CatchUp {
    * disk snapshot doesn't know that it lost orders, and would otherwise use their numbers again.
    */
   async #skipNumbers(sessions: readonly CheckoutSession[]): Promise<void> {
-    const highest = sessions.reduce((number, session) => Math.max(number, getOrderNumber(session)), 0)
+    const numbers = sessions.map(getOrderNumber).filter(number => number <= maxLostOrderNumber)
+    const highest = numbers.reduce((max, number) => Math.max(max, number), 0)
     if (highest > 0) await this.#deps.orders.skipPast(highest)
   }
 }
@@ -283,10 +290,7 @@ function mayHaveEnded({ payment, until }: StoreOrder, openIds: ReadonlySet<strin
   return payment.status === 'open' ? !openIds.has(payment.sessionId) : payment.status === 'processing' && until <= now
 }
 
-/**
- * Returns the order number in a session's metadata, or 0 if someone has removed or garbled it in Stripe. More than 14
- * digits count as garbled: a restored shop continues after the highest number, and the admin accepts only 15 digits.
- */
+/** Returns the order number in a session's metadata, or 0 if someone has removed or garbled it in Stripe. */
 function getOrderNumber({ metadata }: Pick<CheckoutSession, 'metadata'>): number {
-  return /^\d{1,14}$/.test(metadata.order ?? '') ? Number(metadata.order) : 0
+  return /^\d{1,15}$/.test(metadata.order ?? '') ? Number(metadata.order) : 0
 }
