@@ -12,7 +12,7 @@ import { type BaselineOrder, createBaselineOrder, onSocketLine, sendAddressToPar
  */
 const [replicaPath] = process.argv.slice(2)
 
-const app = fastify({ ajv: { customOptions: { coerceTypes: false, removeAdditional: false, keywords: ['expected'] } } })
+const app = fastify({ ajv: { customOptions: { coerceTypes: false, removeAdditional: false, strictSchema: false } } })
 const productJson = JSON.stringify({ data: { name: 'Tux', price: 25.99, quantity: 1_000_000 } })
 let lastOrderNumber = 0
 const forwardOrder = replicaPath === undefined ? null : createOrderForwarder(replicaPath)

@@ -52,7 +52,7 @@ async function placeOrder({ name, quantity }: OrderRequest, key: string): Promis
 
 const sendError = (reply: FastifyReply, error: BazaarError): FastifyReply => reply.code(error.code).send(error.toBody())
 
-const app = fastify({ ajv: { customOptions: { coerceTypes: false, removeAdditional: false, keywords: ['expected'] } } })
+const app = fastify({ ajv: { customOptions: { coerceTypes: false, removeAdditional: false, strictSchema: false } } })
 
 app.get<{ Params: { name: string } }>('/products/:name', async ({ params }, reply) => {
   const { rows } = await pool.query({ ...findProductQuery, values: [params.name] })
