@@ -25,7 +25,7 @@ async function startMockShop(t: Test, ...handlers: RequestListener[]) {
 }
 
 function fail(reason: ErrorReason, details: ErrorDetails = {}, headers = {}): RequestListener {
-  const error = new BazaarError(reason, reason, undefined, details)
+  const error = new BazaarError(reason, reason, details)
   return (_, response) => response.writeHead(error.code, headers).end(JSON.stringify(error.toBody()))
 }
 

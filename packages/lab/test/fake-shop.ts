@@ -76,7 +76,7 @@ export class FakeShop {
     if (product === undefined) throw new BazaarError('PRODUCT_NOT_FOUND', `no product ${name}`)
     if (type === 'sell' && !this.#acceptsReturns) throw new BazaarError('UNAUTHORIZED', 'this needs a token')
     if (type === 'buy' && product.quantity < quantity) {
-      throw new BazaarError('OUT_OF_STOCK', `${name}: none left`, undefined, {
+      throw new BazaarError('OUT_OF_STOCK', `${name}: none left`, {
         short: [{ name, stock: product.quantity }],
       })
     }

@@ -366,7 +366,7 @@ export class AccessControl {
     }
 
     const ended = new Date(endedAt).toISOString()
-    return new BazaarError('UNAUTHORIZED', `the owner ended this session at ${ended}`, undefined, { ended })
+    return new BazaarError('UNAUTHORIZED', `the owner ended this session at ${ended}`, { ended })
   }
 }
 

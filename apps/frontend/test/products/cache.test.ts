@@ -286,7 +286,7 @@ tap.test('a rejected order evicts every product that its error names', async t =
   cache.applyCommandResult(
     payment,
     null,
-    new BazaarError('OUT_OF_STOCK', 'late', undefined, { short: [{ name: 'Yak', stock: 0 }] }),
+    new BazaarError('OUT_OF_STOCK', 'late', { short: [{ name: 'Yak', stock: 0 }] }),
   )
   t.strictSame(cached(), ['Tux', 'Fox', 'Owl'], 'the request itself named none')
 
@@ -295,7 +295,7 @@ tap.test('a rejected order evicts every product that its error names', async t =
   cache.applyCommandResult(
     payment,
     null,
-    new BazaarError('PRICE_CHANGED', 'now', undefined, { prices: [{ name: 'Owl', price: 1 }] }),
+    new BazaarError('PRICE_CHANGED', 'now', { prices: [{ name: 'Owl', price: 1 }] }),
   )
   t.strictSame(cached(), [])
 })

@@ -84,7 +84,7 @@ export class RecordReader {
       if (ledger.records.get(path) !== record) continue
 
       const details = bodies.lostIds.has(record.body.id) ? { cause: bodyLostCause } : {}
-      throw new BazaarError('NO_QUORUM', `no reachable replica has ${path}`, undefined, details)
+      throw new BazaarError('NO_QUORUM', `no reachable replica has ${path}`, details)
     }
   }
 }

@@ -129,5 +129,5 @@ function createNetworkError({ code = '' }: NodeJS.ErrnoException, { host, hostna
 }
 
 function createError(message: string, cause?: ImageDownloadCause): BazaarError {
-  return new BazaarError('INVALID', message, undefined, cause && { cause })
+  return new BazaarError('INVALID', message, cause && { cause })
 }

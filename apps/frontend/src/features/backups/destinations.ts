@@ -82,7 +82,7 @@ export class BackupDestinations {
     const secretAccessKey = change.secretAccessKey ?? (isSameAccount ? saved.secretAccessKey : undefined)
     if (secretAccessKey === undefined) {
       const message = 'secretAccessKey is required for a new endpoint or access key; enter it too'
-      throw new BazaarError('INVALID', message, undefined, { field: 'secretAccessKey' })
+      throw new BazaarError('INVALID', message, { field: 'secretAccessKey' })
     }
 
     return { endpoint, region, bucket, prefix, accessKeyId, secretAccessKey }
@@ -99,7 +99,7 @@ export class BackupDestinations {
       if ('result' in outcome) return outcome.result
 
       const { cause, message } = outcome.problem
-      throw new BazaarError('INVALID', `the bucket test failed: ${message}`, undefined, { cause, ...outcome.details })
+      throw new BazaarError('INVALID', `the bucket test failed: ${message}`, { cause, ...outcome.details })
     } finally {
       this.#isChecking = false
     }

@@ -48,6 +48,6 @@ export class BackupDownloads {
   #report({ cause, message, detail }: BackupProblem): BazaarError {
     this.#deps.warn(`a backup download failed: ${detail}`)
     const reason = cause === 'shop-unavailable' ? 'NO_QUORUM' : 'OVERLOADED'
-    return new BazaarError(reason, `the backup failed: ${message}`, undefined, { cause })
+    return new BazaarError(reason, `the backup failed: ${message}`, { cause })
   }
 }

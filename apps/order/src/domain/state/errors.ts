@@ -6,7 +6,7 @@ export function outOfStockError(lines: readonly { name: string; quantity: number
     .map(({ name, quantity, stock }) => `${name}: ${quantity} requested, ${stock} in stock`)
     .join('; ')
   const short = lines.map(({ name, stock }) => ({ name, stock }))
-  return new BazaarError('OUT_OF_STOCK', message, undefined, { short })
+  return new BazaarError('OUT_OF_STOCK', message, { short })
 }
 
 /** The error for removing more units than are in stock. Units reserved for customers cannot be removed. */
@@ -20,7 +20,7 @@ export function insufficientStockError(
 
   const listRoute = `GET /orders?state=held&product=${encodeURIComponent(name)}`
   const message = `${error.message}, and ${held} reserved for customers: ${listRoute} lists their orders`
-  return new BazaarError('OUT_OF_STOCK', message, undefined, { ...error.details, held })
+  return new BazaarError('OUT_OF_STOCK', message, { ...error.details, held })
 }
 
 /**
@@ -38,7 +38,7 @@ export function priceChangedError(
       ? `${listPrices('now costs')}: nothing was ordered`
       : `${listPrices('costs')}: order ${orderNumber} was not changed`
 
-  return new BazaarError('PRICE_CHANGED', message, undefined, { prices })
+  return new BazaarError('PRICE_CHANGED', message, { prices })
 }
 
 export function orderChangedError(number: number): BazaarError {

@@ -62,7 +62,7 @@ export class PurchaseLimits {
 
         // The client has taken the money, and can't add a customer to the order. A conflict tells it to refund.
         const message = `${name} is now limited to ${limit} per customer, and this expired order has no customer`
-        throw new BazaarError('CUSTOMER_LIMIT', message, undefined, { name, left: 0 })
+        throw new BazaarError('CUSTOMER_LIMIT', message, { name, left: 0 })
       }
 
       const currentUnits = this.getCustomerUnits(name, customer)
@@ -71,7 +71,7 @@ export class PurchaseLimits {
 
       const left = Math.max(0, limit - currentUnits)
       const message = `${name} is limited to ${limit} per customer, and this customer can order ${left} more`
-      throw new BazaarError('CUSTOMER_LIMIT', message, undefined, { name, left })
+      throw new BazaarError('CUSTOMER_LIMIT', message, { name, left })
     }
   }
 

@@ -211,7 +211,7 @@ export class Checkout {
 
     if (isBeforeLaunch(opens, this.#deps.wallClock())) {
       const message = `${JSON.stringify(name)} goes on sale at ${opens}`
-      throw new BazaarError('STORE_CLOSED', message, undefined, { cause: 'before-launch', name })
+      throw new BazaarError('STORE_CLOSED', message, { cause: 'before-launch', name })
     }
 
     return { name, quantity, delivery, extraShipping }
@@ -324,11 +324,11 @@ export class Checkout {
   #explainRejection(error: StripeError): BazaarError {
     if (error.stripeCode === 'amount_too_small') {
       const message = `the total is below Stripe's minimum; add something to your cart. ${error.detail}`
-      return new BazaarError('INVALID', message, undefined, { cause: 'minimum-total' })
+      return new BazaarError('INVALID', message, { cause: 'minimum-total' })
     }
     if (error.stripeCode === 'amount_too_large') {
       const message = `the total is above Stripe's maximum; split your order. ${error.detail}`
-      return new BazaarError('INVALID', message, undefined, { cause: 'maximum-total' })
+      return new BazaarError('INVALID', message, { cause: 'maximum-total' })
     }
 
     if (error.isRejection || error.status === 403) this.#deps.health.observeCheckout(error)
@@ -376,7 +376,7 @@ function createEndedError(order: LoggedOrder, session: CheckoutSession | null = 
   }
 
   const message = `the time to pay for order ${number} is over; order again with a new Idempotency-Key`
-  return new BazaarError('WRONG_STATE', message, undefined, { state: state === 'held' ? 'expired' : state })
+  return new BazaarError('WRONG_STATE', message, { state: state === 'held' ? 'expired' : state })
 }
 
 function createPaymentDownError(): BazaarError {

@@ -66,7 +66,6 @@ export class ReservationLimits {
       throw new BazaarError(
         'INVALID',
         `you can buy at most ${maxItemsPerProduct} of ${product} at a time, got ${quantity}`,
-        undefined,
         { cause: 'quantity-limit', name: product },
       )
     }
@@ -84,7 +83,7 @@ export class ReservationLimits {
     const others = [...tickets].filter(ticket => ticket !== replaced)
     if (others.length >= maxUnpaidCartsPerNetwork) {
       const message = `your network has ${others.length} unpaid carts; pay for one, or wait`
-      throw new BazaarError('TOO_MANY_REQUESTS', message, undefined, { cause: 'unpaid-carts' })
+      throw new BazaarError('TOO_MANY_REQUESTS', message, { cause: 'unpaid-carts' })
     }
 
     for (const [name, quantity] of quantities) {
@@ -92,7 +91,7 @@ export class ReservationLimits {
       const reserved = others.reduce((sum, ticket) => sum + (ticket.quantities.get(name) ?? 0), 0)
       if (reserved + quantity > maxItemsPerProduct) {
         const message = `your network already has ${reserved} of ${product} in unpaid carts; pay for them, or wait`
-        throw new BazaarError('TOO_MANY_REQUESTS', message, undefined, { cause: 'unpaid-items', name: product })
+        throw new BazaarError('TOO_MANY_REQUESTS', message, { cause: 'unpaid-items', name: product })
       }
       this.#assertNotWaiting(network, others, name, product)
     }
@@ -167,7 +166,7 @@ export class ReservationLimits {
     const minutes = Math.ceil(waitMs / 60_000)
     const wait = minutes === 1 ? 'a minute' : `${minutes} minutes`
     const message = `your network reserved ${product} and didn't pay; try again in ${wait}`
-    throw new BazaarError('TOO_MANY_REQUESTS', message, undefined, { cause: 'abandoned-item', name: product })
+    throw new BazaarError('TOO_MANY_REQUESTS', message, { cause: 'abandoned-item', name: product })
   }
 }
 

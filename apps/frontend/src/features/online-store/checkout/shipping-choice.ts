@@ -62,7 +62,7 @@ function assertChargeable(price: number, currency: string): void {
   if (price <= max) return
 
   const message = `shipping costs ${price}, which is above the maximum of ${max}; split your order`
-  throw new BazaarError('INVALID', message, undefined, { cause: 'maximum-total' })
+  throw new BazaarError('INVALID', message, { cause: 'maximum-total' })
 }
 
 function explainMissingOption(
@@ -71,7 +71,7 @@ function explainMissingOption(
   { delivery, deliveryIndex, country }: ShippingChoice,
 ): BazaarError {
   if (!isPickupOnly && country !== undefined && options.every(isPickupMethod)) {
-    return new BazaarError('INVALID', `this store doesn't ship to ${country}`, undefined, { cause: 'country' })
+    return new BazaarError('INVALID', `this store doesn't ship to ${country}`, { cause: 'country' })
   }
 
   const rule =
@@ -80,6 +80,6 @@ function explainMissingOption(
       : `delivery must be one of ${options.map(({ title }) => JSON.stringify(title)).join(', ')}, got ${JSON.stringify(delivery)}`
 
   return isPickupOnly
-    ? new BazaarError('INVALID', `an item is pickup only, so ${rule}`, undefined, { cause: 'pickup-only' })
-    : new BazaarError('INVALID', rule, undefined, { cause: 'delivery' })
+    ? new BazaarError('INVALID', `an item is pickup only, so ${rule}`, { cause: 'pickup-only' })
+    : new BazaarError('INVALID', rule, { cause: 'delivery' })
 }

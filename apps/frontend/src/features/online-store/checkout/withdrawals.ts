@@ -50,5 +50,5 @@ function assertRoomForPartialWithdrawal(payment: OrderPayment): void {
   if (listWithdrawals(payment).length < maxPartialWithdrawals) return
 
   const message = `this order already has ${maxPartialWithdrawals} withdrawals; write to the seller, or withdraw from all of it`
-  throw new BazaarError('INVALID', message, undefined, { cause: 'withdrawal-limit' })
+  throw new BazaarError('INVALID', message, { cause: 'withdrawal-limit' })
 }

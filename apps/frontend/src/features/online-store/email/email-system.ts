@@ -206,7 +206,7 @@ export class EmailSystem {
       return to.address
     } catch (error) {
       const message = `${describeFailure(classifySmtpError(error))} Details: ${quoteSmtpError(error)}`
-      throw new BazaarError('WRONG_STATE', message, undefined, { cause: findMailErrorCause(error) })
+      throw new BazaarError('WRONG_STATE', message, { cause: findMailErrorCause(error) })
     } finally {
       transporter.close()
     }

@@ -79,7 +79,7 @@ function createListing({ transaction, mirror }: ListingChangeContext, change: Bu
   const [firstVariant] = variants
   if (firstVariant === undefined) {
     const cause: ListingErrorCause = 'variants-missing'
-    throw new BazaarError('INVALID', 'variants is missing: a new listing needs a SKU', undefined, { cause })
+    throw new BazaarError('INVALID', 'variants is missing: a new listing needs a SKU', { cause })
   }
 
   const skus = new Set(variants.map(({ name }) => name))

@@ -184,7 +184,7 @@ export class Refunds {
     }
 
     const reject = (reason: string): never => {
-      throw new BazaarError('WRONG_STATE', `order ${number} can't be refunded: ${reason}`, undefined, { state })
+      throw new BazaarError('WRONG_STATE', `order ${number} can't be refunded: ${reason}`, { state })
     }
 
     if (payment.isVoid) reject('it was a test order')
@@ -210,7 +210,7 @@ export class Refunds {
     if (chargedBack === 0 || total <= limit) return
 
     const reason = `the customer's bank returned ${chargedBack} after a lost dispute, so total must be at most ${limit}`
-    throw new BazaarError('WRONG_STATE', `order ${number} can't be refunded: ${reason}`, undefined, { state })
+    throw new BazaarError('WRONG_STATE', `order ${number} can't be refunded: ${reason}`, { state })
   }
 
   /**

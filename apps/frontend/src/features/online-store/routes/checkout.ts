@@ -249,5 +249,5 @@ function requireReturnUrl(
   if (!isBehindProxy) throw new BazaarError('INVALID', problem)
 
   const fix = 'if a proxy serves the shop at that URL, restart the shop with --public-url'
-  throw new BazaarError('INVALID', `${problem}; ${fix}`, undefined, { cause: 'public-url' })
+  throw new BazaarError('INVALID', `${problem}; ${fix}`, { cause: 'public-url' })
 }

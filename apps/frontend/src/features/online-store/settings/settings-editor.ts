@@ -189,7 +189,7 @@ export class SettingsEditor {
 
     if (requested !== undefined && requested !== currency) {
       const cause: SettingsErrorCause = 'currency-locked'
-      throw new BazaarError('INVALID', `currency must stay ${currency}, got ${requested}`, undefined, { cause })
+      throw new BazaarError('INVALID', `currency must stay ${currency}, got ${requested}`, { cause })
     }
     if (isRequired && currency === '') {
       throw new BazaarError('INVALID', 'currency is missing: a store needs one, such as EUR')

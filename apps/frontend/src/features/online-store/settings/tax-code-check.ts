@@ -80,14 +80,8 @@ export class TaxCodeCheck {
       }
 
       const details = { cause: 'tax-code', name: sku }
-      if (error.isRejection)
-        throw new BazaarError('INVALID', `${subject} was rejected. ${error.message}`, undefined, details)
-      throw new BazaarError(
-        'PAYMENT_DOWN',
-        `${subject} couldn't be checked; try again. ${error.message}`,
-        undefined,
-        details,
-      )
+      if (error.isRejection) throw new BazaarError('INVALID', `${subject} was rejected. ${error.message}`, details)
+      throw new BazaarError('PAYMENT_DOWN', `${subject} couldn't be checked; try again. ${error.message}`, details)
     }
   }
 }

@@ -59,7 +59,7 @@ export async function checkApiKey(stripe: StripeGateway, options: KeyCheckOption
 }
 
 const createKeyError = (message: string, details?: ErrorDetails): BazaarError =>
-  new BazaarError('INVALID', message, undefined, { cause: 'key-rejected' satisfies SettingsErrorCause, ...details })
+  new BazaarError('INVALID', message, { cause: 'key-rejected' satisfies SettingsErrorCause, ...details })
 
 /** Returns the error if it's about a missing permission, and throws otherwise. */
 function requireDenial(error: unknown): StripeError {

@@ -60,7 +60,7 @@ export async function verifyMailAccount(account: MailAccount): Promise<void> {
     await transporter.verify()
   } catch (error) {
     const message = `mail must be an account that ${account.host} accepts: ${quoteSmtpError(error)}`
-    throw new BazaarError('INVALID', message, undefined, { cause: findMailErrorCause(error) })
+    throw new BazaarError('INVALID', message, { cause: findMailErrorCause(error) })
   } finally {
     transporter.close()
   }
