@@ -1,5 +1,5 @@
 import { OrderClient } from '@bazaar/client'
-import { systemClock } from '@bazaar/contract'
+import { getProcessNames, systemClock } from '@bazaar/contract'
 import { socketPath } from '@bazaar/data-directory'
 import { logStart, runMain, startService } from '@bazaar/service'
 import { buildCatalogService } from './catalog-service.ts'
@@ -13,8 +13,7 @@ await runMain(async () => {
   const { name, dataDirectory } = config
 
   const replicas = new Map<string, OrderClient>()
-  for (let id = 1; id <= config.replicaCount; id++) {
-    const replicaName = `order-${id}`
+  for (const replicaName of getProcessNames('order', config.replicaCount)) {
     replicas.set(replicaName, new OrderClient(socketPath(dataDirectory, replicaName)))
   }
 

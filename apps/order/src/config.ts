@@ -1,3 +1,4 @@
+import { getProcessName } from '@bazaar/contract'
 import { ConfigError, commonEnvSchema, readConfig } from '@bazaar/service'
 import Type from 'typebox'
 
@@ -14,7 +15,8 @@ export function readOrderConfig(variables: Readonly<Record<string, string | unde
   // The ID is NaN for the name of another service, such as catalog-1.
   const id = Number(name.replace(/^order-/, ''))
   if (Number.isNaN(id) || id > replicaCount) {
-    throw new ConfigError(`BAZAAR_NAME must be order-1..order-${replicaCount}, got ${JSON.stringify(name)}`)
+    const lastName = getProcessName('order', replicaCount)
+    throw new ConfigError(`BAZAAR_NAME must be order-1..${lastName}, got ${JSON.stringify(name)}`)
   }
 
   return {

@@ -26,7 +26,6 @@ export {
   buildTopology,
   type ClusterSettings,
   defaultClusterSettings,
-  getProcessNames,
   getServiceName,
   type ProcessSpec,
 } from './topology.ts'

@@ -3,7 +3,7 @@ import http2, { type ClientHttp2Session, type Http2Session, type Http2Stream, ty
 import { connect, createServer, type Socket } from 'node:net'
 import { connect as connectTls } from 'node:tls'
 import { deadConnectionMs } from '@bazaar/client'
-import { maxRoundTripMs, sleep, systemClock } from '@bazaar/contract'
+import { getProcessName, maxRoundTripMs, sleep, systemClock } from '@bazaar/contract'
 import { claimSocket, removeStaleSocket, socketPath } from '@bazaar/data-directory'
 import { nodeControlSocketName } from './data-directory.ts'
 import { throwNodeConfigError } from './errors.ts'
@@ -26,8 +26,8 @@ const maxPendingHandshakes = 64
 const maxConnections = 128
 
 const getSocketNames = ({ number }: ClusterNode): string[] => [
-  `order-${number}`,
-  `order-${number}.peer`,
+  getProcessName('order', number),
+  `${getProcessName('order', number)}.peer`,
   nodeControlSocketName(number),
 ]
 
@@ -192,7 +192,7 @@ export class NodeLinks {
     if (peer.machine !== node.name) return `is not at its address: node ${peer.machine} responds there`
     if (headers[':status'] !== 200) return 'is already linked to another node with the same name as this one'
 
-    const replicaName = `order-${node.number}`
+    const replicaName = getProcessName('order', node.number)
     const proxies = new Map<string, SocketProxy>()
     const openProxy = async (name: string) => proxies.set(name, await startSocketProxy(dataDir, name, session))
 

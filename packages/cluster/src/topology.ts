@@ -3,7 +3,10 @@ import { fileURLToPath } from 'node:url'
 import {
   frontendSettings,
   getDefaultValues,
+  getProcessName,
+  getProcessNames,
   type SeedProduct,
+  type ServiceName,
   type SettingValues,
   shopSettings,
   toEnvVars,
@@ -67,8 +70,6 @@ export function getHeapAdvice(name: string): string {
     : `its heap limit is ${minHeapMiB} MiB on any server, so please report this as a bug`
 }
 
-export type ServiceName = 'order' | 'catalog' | 'frontend'
-
 /** The processes to start: replicas first, the frontend last. With `nodeNumber`, only the processes of that node. */
 export function buildTopology(
   settings: ClusterSettings,
@@ -130,10 +131,6 @@ export function getServiceName(name: string): ServiceName {
   return service as ServiceName
 }
 
-export function getProcessNames(service: ServiceName, count: number): string[] {
-  return Array.from({ length: count }, (_, index) => `${service}-${index + 1}`)
-}
-
 export function getNodeProcessNames(nodeNumber: number): string[] {
-  return ['order', 'catalog', 'frontend'].map(service => `${service}-${nodeNumber}`)
+  return (['order', 'catalog', 'frontend'] as const).map(service => getProcessName(service, nodeNumber))
 }

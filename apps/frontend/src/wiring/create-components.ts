@@ -1,7 +1,7 @@
 import { setMaxListeners } from 'node:events'
 import type { AddressInfo } from 'node:net'
 import { LeaderTracker } from '@bazaar/client'
-import { type FrontendStatus, getCurrencyDecimals } from '@bazaar/contract'
+import { type FrontendStatus, getCurrencyDecimals, getProcessName } from '@bazaar/contract'
 import { localFilePath } from '@bazaar/data-directory'
 import { getRssMiB } from '@bazaar/service'
 import { AccessChanges } from '../auth/access-changes.ts'
@@ -76,7 +76,7 @@ export function createComponents(
 
   // Records hold everything else that the servers of a shop share, such as tokens and buyers.
   const localReplicas = new Map(
-    [...replicas].filter(([replica]) => nodeNumber === undefined || replica === `order-${nodeNumber}`),
+    [...replicas].filter(([replica]) => nodeNumber === undefined || replica === getProcessName('order', nodeNumber)),
   )
   const localReplicaNames = [...localReplicas.keys()]
   const getOwnerToken = () => access.ownerToken

@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import { systemClock } from '@bazaar/contract'
+import { getProcessName, systemClock } from '@bazaar/contract'
 import { socketPath } from '@bazaar/data-directory'
 import { trackAnnouncedFormat } from '../log/announced-format.ts'
 import type { LogOpener, ReplicatedLogOptions } from '../log/replicated-log.ts'
@@ -13,7 +13,7 @@ import { UnixTransport } from './transport.ts'
  */
 const multiNodeMaxFastRetries = 40
 
-const getMemberName = (id: number): string => `order-${id}`
+const getMemberName = (id: number): string => getProcessName('order', id)
 
 /** Opens a log that is replicated with Raft. Each replica stores the log in its own files. */
 export function openRaftLog(options: ReplicatedLogOptions): LogOpener {

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import { rm, stat } from 'node:fs/promises'
-import { systemClock as clock } from '@bazaar/contract'
+import { systemClock as clock, getProcessNames } from '@bazaar/contract'
 import { bodiesDirectoryPath, socketPath } from '@bazaar/data-directory'
 import type { ReplicatedLogOptions } from '../log/replicated-log.ts'
 import { openBodyDirectory } from './body-directory.ts'
@@ -14,7 +14,7 @@ import { type RecordHost, RecordWriter } from './record-writer.ts'
 export async function openFileRecords(options: ReplicatedLogOptions, replica: RecordHost): Promise<RecordStorage> {
   const { name, replicaCount, dataDirectory, isMultiNode, warn } = options
   const { log, ledger, sequencer } = replica
-  const replicaNames = Array.from({ length: replicaCount }, (_, index) => `order-${index + 1}`)
+  const replicaNames = getProcessNames('order', replicaCount)
   const peerNames = replicaNames.filter(replicaName => replicaName !== name)
 
   if (isMultiNode) await removePeerBodies(options, peerNames)

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto'
 import { copyFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { encodeLogEvent, LineCursor, type LogEvent, logFormats } from '@bazaar/contract'
+import { encodeLogEvent, getProcessNames, LineCursor, type LogEvent, logFormats } from '@bazaar/contract'
 import { Ledger } from '../domain/state/ledger.ts'
 import { realDisk } from '../log/disk.ts'
 import { createLogEntry } from '../log/log-file.ts'
@@ -82,7 +82,7 @@ async function copyDurably(from: string, to: string): Promise<void> {
 }
 
 async function preload(dataDirectory: string, orderCount: number, replicaCount: number): Promise<void> {
-  const names = Array.from({ length: replicaCount }, (_, index) => `order-${index + 1}`)
+  const names = getProcessNames('order', replicaCount)
   const replicas = await Promise.all(names.map(name => openReplica(dataDirectory, name, names.length)))
 
   const longest = replicas.reduce((best, replica) =>

@@ -1,8 +1,8 @@
 import { join } from 'node:path'
 import { lowerProcessPriority, writeBackup } from '@bazaar/backup'
 import { OrderClient } from '@bazaar/client'
-import { ClusterError, getProcessNames, listReplicaDirectories, readStoredReplicaCount } from '@bazaar/cluster'
-import { shellQuote } from '@bazaar/contract'
+import { ClusterError, listReplicaDirectories, readStoredReplicaCount } from '@bazaar/cluster'
+import { getProcessNames, shellQuote } from '@bazaar/contract'
 import { lastBackupFile, pathExists, socketPath, writeFileAtomic } from '@bazaar/data-directory'
 import {
   booleanOption,

@@ -3,6 +3,7 @@ import { isAloneWithoutRecords, OrderClient } from '@bazaar/client'
 import { rotateAdminToken } from '@bazaar/cluster'
 import {
   BazaarError,
+  getProcessNames,
   maxGracePeriodSeconds,
   maxReplicas,
   ownerTokenName,
@@ -42,8 +43,8 @@ const saveTimeoutMs = 2000
 const shareTimeoutMs = 6000
 
 /** A frontend has the number of its node. */
-const frontendNames = Array.from({ length: 9 }, (_, index) => `frontend-${index + 1}`)
-const replicaNames = Array.from({ length: maxReplicas }, (_, index) => `order-${index + 1}`)
+const frontendNames = getProcessNames('frontend', 9)
+const replicaNames = getProcessNames('order', maxReplicas)
 
 const backupNotice =
   'Save the new token, and keep the old one: only the old one unlocks the secrets in your existing backups.\n' +

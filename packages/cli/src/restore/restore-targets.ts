@@ -5,7 +5,7 @@ import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import type { BackupSink } from '@bazaar/backup'
-import { getProcessNames } from '@bazaar/cluster'
+import { getProcessNames } from '@bazaar/contract'
 import { bodiesDirectoryPath, encodeBodyLine, localFilePath, pathExists, syncDirectory } from '@bazaar/data-directory'
 import { type ChunkWriter, CommandLineError, projectRoot, writeOutputAtomically } from '@bazaar/terminal'
 

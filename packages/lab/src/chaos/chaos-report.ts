@@ -1,3 +1,4 @@
+import { getProcessName } from '@bazaar/contract'
 import { alignLeft, formatCount, formatMs, formatTextTable, pluralize, roundDeep } from '@bazaar/terminal'
 import { createLabReport, type LabReport } from '../bench/report.ts'
 import { summarizeLatencies } from '../workload/statistics.ts'
@@ -91,7 +92,9 @@ function collectFailureDetails(result: ChaosResult): string[] {
   const { history, audit, readBack, sha256, linearizability, monotonicReads } = result
   const details = [...history.failures, ...audit.examples, ...readBack.examples]
 
-  if (!areReplicasIdentical(result)) details.push(...sha256.map((hash, index) => `order-${index + 1}: ${hash}`))
+  if (!areReplicasIdentical(result)) {
+    details.push(...sha256.map((hash, index) => `${getProcessName('order', index + 1)}: ${hash}`))
+  }
   if (!linearizability.ok) details.push(linearizability.explanation)
   if (!monotonicReads.ok) details.push(monotonicReads.explanation)
 

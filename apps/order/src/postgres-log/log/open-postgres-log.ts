@@ -3,7 +3,7 @@ import { existsSync, readFileSync, statSync } from 'node:fs'
 import { mkdir } from 'node:fs/promises'
 import { hostname } from 'node:os'
 import { join } from 'node:path'
-import { systemClock } from '@bazaar/contract'
+import { getProcessNames, systemClock } from '@bazaar/contract'
 import { ConfigError } from '@bazaar/service'
 import { trackAnnouncedFormat } from '../../log/announced-format.ts'
 import type { LogOpener, ReplicatedLogOptions } from '../../log/replicated-log.ts'
@@ -23,7 +23,7 @@ import { SessionFormats } from './session-formats.ts'
 export function openPostgresLog(options: ReplicatedLogOptions): LogOpener<PostgresLog> {
   const { name, replicaCount, dataDirectory, databaseUrl, info, warn, onFatalError } = options
   const hostId = getHostId(dataDirectory)
-  const members = Array.from({ length: replicaCount }, (_, index) => `order-${index + 1}`)
+  const members = getProcessNames('order', replicaCount)
   const getDirectory = (member: string): string => join(dataDirectory, member)
   const getCachePath = (member: string): string => join(dataDirectory, member, 'copy.jsonl')
   const hasCachedEntries = (member: string): boolean =>
