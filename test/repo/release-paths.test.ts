@@ -27,3 +27,7 @@ t.test('releases can read the newest log format from the source', async t => {
   const source = readFileSync(join(repoRoot, 'packages/client/src/log-entry.ts'), 'utf8')
   t.match(source, /^export const newestFormat = \d+$/m)
 })
+
+t.test('releases can see that the launcher keeps to the pnpm that made node_modules', async t => {
+  t.match(readFileSync(join(repoRoot, 'bin/bazaar'), 'utf8'), /choose_pnpm/)
+})
