@@ -14,6 +14,9 @@ import { mockAwsUrl } from './mock-aws-config.ts'
 /** A t2.micro has 1 GiB and no swap. This limit leaves some of it for the kernel and Ubuntu's own services. */
 const memoryBytes = 850 * 1024 * 1024
 
+/** The build sizes itself by /proc/meminfo, where a container would otherwise see the host's memory. */
+const meminfo = 'MemTotal: 980000 kB\nMemFree: 600000 kB\nMemAvailable: 600000 kB\nSwapTotal: 0 kB\nSwapFree: 0 kB\n'
+
 /** This only ends a hang. On a busy machine, a boot takes many times longer than on an idle one. */
 const bootTimeoutMs = 900_000
 
@@ -64,6 +67,7 @@ export class MockEc2Instance {
   async create(): Promise<void> {
     await this.#createDisks()
     this.memoryLimit = MemoryLimit.create(basename(this.#directory), memoryBytes)
+    writeFileSync(this.#path('meminfo'), meminfo)
     await this.#startMockAws()
   }
 
@@ -114,7 +118,11 @@ export class MockEc2Instance {
 
     this.#container.boot({
       networkPid: this.#mockAws?.pid,
-      nspawnOptions: [...diskOptions, `--bind-ro=${this.#repository}:/srv/bazaar`],
+      nspawnOptions: [
+        ...diskOptions,
+        `--bind-ro=${this.#repository}:/srv/bazaar`,
+        `--bind-ro=${this.#path('meminfo')}:/proc/meminfo`,
+      ],
       cgroup: this.memoryLimit?.prepareCgroup(),
     })
 

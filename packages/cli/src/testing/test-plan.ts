@@ -46,6 +46,7 @@ const quickFiles = [
   'test/api/order-model.test.ts',
   'test/cluster/orders.test.ts',
   'test/repo/assert-shape.test.ts',
+  'test/repo/build-memory.test.ts',
   'test/repo/docs-figures.test.ts',
   'test/repo/docs-links.test.ts',
   'test/repo/docs-numbers.test.ts',
