@@ -1,5 +1,5 @@
 import { once } from 'node:events'
-import { mkdirSync, readdirSync, readFileSync, statSync, truncateSync, writeFileSync } from 'node:fs'
+import { chmodSync, mkdirSync, readdirSync, readFileSync, statSync, truncateSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
@@ -129,4 +129,42 @@ t.test("deploy check doesn't print the password in a URL", async t => {
   process.exitCode = 0
   const shown = `http://***@${host}`
   t.strictSame(printed.args(), [[`bazaar: ${shown}: not ready after 0.1 s (GET ${shown}/ready)`]])
+})
+
+t.test('says which path option cannot be used, and why', async t => {
+  const directory = t.testdir({ units: {}, data: {}, locked: {}, file: '' })
+  t.capture(console, 'log')
+
+  const writeUnits = (changed: Record<string, string>) => {
+    const paths = Object.entries({ to: 'units', data: 'data', secrets: 'secrets', ...changed })
+    const args = paths.flatMap(([option, path]) => [`--${option}`, join(directory, path)])
+    return runCommand(deployUnitsCommand, [...args, '--database', 'postgres://shop@127.0.0.1/shop'])
+  }
+  const assertRejected = async (option: string, path: string, problem: string) => {
+    const message = await writeUnits({ [option]: path }).catch((error: Error) => error.message)
+    t.equal(message, `--${option} ${join(directory, path)} cannot be used: ${problem}`)
+  }
+
+  const missing = "the directory doesn't exist; create it first"
+  const isFile = 'there is a file where a directory should be'
+  await assertRejected('to', 'missing', missing)
+  await assertRejected('to', 'file', isFile)
+  t.strictSame(readdirSync(join(directory, 'data')), [], 'a mistyped --to changes nothing')
+
+  await assertRejected('data', 'missing', missing)
+  await assertRejected('data', 'file', isFile)
+  await assertRejected('secrets', 'missing/secrets', missing)
+  await assertRejected('secrets', 'file/secrets', isFile)
+  await assertRejected('secrets', 'units', 'there is a directory where a file should be')
+
+  // Permissions don't apply to root.
+  if (process.getuid?.() === 0) return
+
+  const denied = "this user doesn't have permission; run this command with sudo"
+  for (const mode of [0o000, 0o500]) {
+    chmodSync(join(directory, 'locked'), mode)
+    await assertRejected('to', 'locked', denied)
+    await assertRejected('data', 'locked', denied)
+    await assertRejected('secrets', 'locked/secrets', denied)
+  }
 })
