@@ -1,7 +1,13 @@
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { OrderClient } from '@bazaar/client'
-import { type Clock, hasRemoteLeader, type SeedProduct } from '@bazaar/contract'
+import {
+  type Clock,
+  type catalogSettings,
+  hasRemoteLeader,
+  type SeedProduct,
+  type SettingValues,
+} from '@bazaar/contract'
 import { buildCatalogApp } from './app.ts'
 import { Catalog } from './catalog.ts'
 import { priceImportKeyPrefix, seedKeyPrefix } from './catalog-product.ts'
@@ -13,7 +19,7 @@ import { defaultRestockIntervalMs, restockAllPolicy, restockSamplesPolicy, start
 import { ProductListSync, ProductSeeder } from './seed.ts'
 import { SnapshotFile } from './snapshot-file.ts'
 
-export interface CatalogServiceOptions {
+export interface CatalogServiceOptions extends SettingValues<typeof catalogSettings> {
   name: string
   dataDirectory: string
   replicas: ReadonlyMap<string, OrderClient>
@@ -21,16 +27,10 @@ export interface CatalogServiceOptions {
   products: readonly SeedProduct[]
   /** True if `products` comes from the owner's own list, false if it has the sample products. */
   hasCustomProducts: boolean
-  /** The initial stock of each product that has no quantity in the product list. */
-  defaultStock: number
-  /**
-   * How often all sold-out products are restocked. If undefined, only the sample products are restocked, every 10 s.
-   */
-  restockIntervalMs: number | undefined
 }
 
 export async function buildCatalogService(options: CatalogServiceOptions) {
-  const { name, dataDirectory, replicas, clock, products, hasCustomProducts, defaultStock } = options
+  const { name, dataDirectory, replicas, clock, products, hasCustomProducts, stock: defaultStock } = options
   const initialProducts = products.map(product => ({ quantity: defaultStock, ...product }))
 
   const catalog = new Catalog(new ProductStore(), new ChangeFeed(clock), clock)
@@ -100,10 +100,10 @@ export async function buildCatalogService(options: CatalogServiceOptions) {
 
 /** Which sold-out products to restock, and how often. Null if restocking is turned off by an interval of 0. */
 function getRestockSchedule(
-  { restockIntervalMs, defaultStock }: CatalogServiceOptions,
+  { restock: restockIntervalMs, stock: defaultStock }: CatalogServiceOptions,
   initialProducts: readonly (SeedProduct & { quantity: number })[],
 ) {
-  if (restockIntervalMs === undefined) {
+  if (restockIntervalMs === null) {
     return { intervalMs: defaultRestockIntervalMs, policy: restockSamplesPolicy(defaultStock) }
   }
   if (restockIntervalMs <= 0) return null

@@ -18,14 +18,11 @@ await runMain(async () => {
   }
 
   const catalog = await buildCatalogService({
-    name,
-    dataDirectory,
+    ...config,
     replicas,
     clock: systemClock,
     products: await readProductList(config.productsFile),
     hasCustomProducts: config.productsFile !== undefined,
-    defaultStock: config.defaultStock,
-    restockIntervalMs: config.restockIntervalMs,
   })
 
   await startService({

@@ -1,6 +1,7 @@
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import {
+  catalogSettings,
   frontendSettings,
   getDefaultValues,
   getProcessName,
@@ -107,8 +108,7 @@ export function buildTopology(
 }
 
 function buildCatalogEnv(settings: ClusterSettings, dataDir: string): Record<string, string> {
-  const env: Record<string, string> = { BAZAAR_STOCK: String(settings.stock) }
-  if (settings.restock !== null) env.BAZAAR_RESTOCK_MS = String(settings.restock)
+  const env = toEnvVars(catalogSettings, settings)
   if (settings.products !== null) env.BAZAAR_PRODUCTS = seedProductsPath(dataDir)
   return env
 }

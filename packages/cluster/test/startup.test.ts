@@ -2,7 +2,7 @@ import { mkdirSync, readFileSync, rmSync, statSync, symlinkSync, truncateSync, w
 import { syncBuiltinESMExports } from 'node:module'
 import os from 'node:os'
 import { dirname, join } from 'node:path'
-import { jsonChecksum } from '@bazaar/contract'
+import { catalogSettings, jsonChecksum, toEnvVars } from '@bazaar/contract'
 import { clearOrderAccessRequest, readOrderAccessRequest } from '@bazaar/data-directory'
 import t from 'tap'
 import { assertShape } from '../../../test/support/assert-shape.ts'
@@ -189,7 +189,13 @@ t.test("a node's topology has only its own processes, and passes on settings tha
     BAZAAR_DATABASE: 'postgres:///shop',
     BAZAAR_TIME_ZONE: 'Asia/Tokyo',
   })
-  t.strictSame(catalog?.env, { ...common, BAZAAR_NAME: 'catalog-2', BAZAAR_STOCK: '7', BAZAAR_RESTOCK_MS: '0' })
+  t.strictSame(catalog?.env, {
+    ...common,
+    ...toEnvVars(catalogSettings, defaultClusterSettings),
+    BAZAAR_NAME: 'catalog-2',
+    BAZAAR_STOCK: '7',
+    BAZAAR_RESTOCK_MS: '0',
+  })
   t.hasStrict(frontend?.env, { BAZAAR_NAME: 'frontend-2', BAZAAR_OWN_PRODUCTS: '0' })
 })
 

@@ -1,4 +1,4 @@
-import { maxReplicas, parseSettings, type Setting, type SettingValues, toEnvVarName } from '@bazaar/contract'
+import { getForwardedVariable, maxReplicas, parseSettings, type Setting, type SettingValues } from '@bazaar/contract'
 import Type, { type Static, type TObject, type TProperties } from 'typebox'
 import { withSourceLines } from './source-lines.ts'
 import { createValidator } from './validation.ts'
@@ -39,16 +39,18 @@ export function readConfig<T extends TProperties>(
   }
 }
 
-/** Like `readConfig`, but for the settings of `bazaar up`. */
+/** Like `readConfig`, but for the settings of `bazaar up`, as `toEnvVars` forwards them. */
 export function readSettingsFromEnv<Settings extends Readonly<Record<string, Setting<unknown>>>>(
   environment: Readonly<Record<string, string | undefined>>,
   settings: Settings,
 ): SettingValues<Settings> {
+  const forwarded = Object.entries(settings).map(([name, setting]) => [name, { ...setting, ...setting.forwardedAs }])
+
   return parseSettings(
-    settings,
-    name => environment[toEnvVarName(name)] || undefined,
+    Object.fromEntries(forwarded) as Settings,
+    name => environment[getForwardedVariable(settings, name)] || undefined,
     (name, problem) => {
-      throw new ConfigError(`${toEnvVarName(name)} ${problem}`)
+      throw new ConfigError(`${getForwardedVariable(settings, name)} ${problem}`)
     },
   )
 }

@@ -51,6 +51,7 @@ const quickFiles = [
   'test/repo/docs-links.test.ts',
   'test/repo/docs-numbers.test.ts',
   'test/repo/escape-bundle.test.ts',
+  'test/repo/forwarded-settings.test.ts',
   'test/repo/imports.test.ts',
   'test/repo/languages.test.ts',
   'test/repo/limits.test.ts',
