@@ -64,7 +64,7 @@ const limitations = `## What these tests don't show
 - The runs are samples, not a proof. A bug that needs a rarer combination of faults could still exist.
 - The simulator doesn't cover PostgreSQL, which \`test/cluster/postgres-failures.test.ts\` tests with a real database.
 - No test covers a disk that reports a sync that didn't happen.
-- Payments have their own simulation, \`test/store/simulation.test.ts\`, which uses a mock of Stripe. The quick tests catch 97% of the mutants that StrykerJS makes of \`apps/frontend/src/features/online-store/payments\`, not counting changed strings.
+- Payments have their own simulation, \`test/store/simulation.test.ts\`, which uses a mock of Stripe.
 
 [Guarantees](guarantees.md#what-isnt-promised) lists the failures that Bazaar isn't designed to survive.`
 
