@@ -276,7 +276,7 @@ t.test('the totals are exact after a year of upgrades, restores, clock errors, a
 
   await testMonth('2027-03-15', 'the shop moves to another directory', async () => {
     const newDirectory = join(shop.directory, 'moved')
-    await shop.runDocCommands('docs/operations/move-and-archive.md', 'To move a shop', {
+    await shop.runDocCommands('docs/operations/move-and-archive.md', '## Move a shop', {
       '/mnt/new/shop': newDirectory,
     })
     shop.dataDirectory = newDirectory
@@ -388,7 +388,7 @@ t.test('the totals are exact after a year of upgrades, restores, clock errors, a
     const replacements = { '2026-01-01': '2028-01-01', ' data/': ` ${shop.dataDirectory}/` }
     const output = await shop.runDocCommands(
       'docs/operations/move-and-archive.md',
-      'A shop keeps every order',
+      '## Archive old orders',
       replacements,
     )
     t.match(output, /orders archived: \d{4}/)
