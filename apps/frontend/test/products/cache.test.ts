@@ -252,11 +252,34 @@ tap.test("a lookup by staff waits for a payment whose result doesn't list the pr
     number: 1,
     change: { state: 'placed', lines: [{ name: 'Tux', quantity: 2 }] },
   }
-  cache.applyCommandResult(command, { index: 11, products: [tux(4)] })
+  cache.applyCommandResult(command, { index: 11, record: record(['Tux', 'Fox']), products: [tux(4)] })
 
-  for (const nameOrTitle of ['Fox', 'Plush penguin']) {
-    void cache.fetchForStaff(nameOrTitle)
-    t.equal(catalog.lastRequest(nameOrTitle).index, 11, nameOrTitle)
+  void cache.fetchForStaff('Fox')
+  t.equal(catalog.lastRequest('Fox').index, 11)
+})
+
+tap.test("a lookup by staff doesn't wait for the orders of other products", async t => {
+  const { cache, catalog } = setUpCache()
+  cache.applyCommandResult(buyTux, bought(11, 4))
+
+  const result = cache.fetchForStaff('Fox')
+  t.equal(catalog.lastRequest('Fox').index, 10)
+  catalog.lastRequest('Fox').respond({ index: 10, data: named('Fox', 5) })
+  t.strictSame(await result, named('Fox', 5))
+})
+
+tap.test('a lookup by staff waits for every change if it may be by title', async t => {
+  for (const outdated of [tux(5), null]) {
+    const { cache, catalog } = setUpCache()
+    cache.applyCommandResult(buyTux, bought(11, 4))
+
+    const result = cache.fetchForStaff('Plush penguin')
+    catalog.lastRequest('Plush penguin').respond({ index: 10, data: outdated })
+    await flushPromises()
+
+    t.equal(catalog.lastRequest('Plush penguin').index, 11)
+    catalog.lastRequest('Plush penguin').respond({ index: 11, data: tux(4) })
+    t.strictSame(await result, tux(4))
   }
 })
 
