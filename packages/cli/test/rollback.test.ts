@@ -12,6 +12,7 @@ const projectRoot = createTempDirectory()
 const data = createTempDirectory()
 const lock = join(data, keepFormatFile)
 let restartExitCode = 0
+let restartArgs: string[] = []
 
 const commit = 'git -c user.name=Test -c user.email=test@example.com commit -q --allow-empty -m old'
 const shell = (script: string) => execFileSync('sh', ['-ec', script], { cwd: projectRoot, encoding: 'utf8' })
@@ -28,7 +29,10 @@ await mockModule(import.meta.resolve('../../terminal/src/project-root.ts'), {
   requireSourceCheckout: () => {},
 })
 await mockModule(import.meta.resolve('../../terminal/src/child-process.ts'), {
-  runProgram: async () => restartExitCode,
+  runProgram: async (_program: string, args: string[]) => {
+    restartArgs = args
+    return restartExitCode
+  },
 })
 await mockModule(import.meta.resolve('../src/commands/exchange-bundles.ts'), { exchangeBundles: () => {} })
 await mockModule(import.meta.resolve('../src/systemd/service-unit.ts'), { updateInstalledUnit: () => {} })
@@ -61,6 +65,20 @@ t.test('a lock that a person or a deployment created is left as it is', async t 
   writeFileSync(lock, 'a commit')
   await upgrade(0, '--to', 'old')
   t.equal(readFileSync(lock, 'utf8'), 'a commit')
+})
+
+t.test("--close is passed on to the other version's upgrade command", async t => {
+  shell('mkdir -p packages/cli/src/commands; touch packages/cli/src/commands/upgrade.ts')
+  shell(`git add packages; ${commit}; git tag upgradable`)
+
+  await upgrade(0, '--to', 'upgradable', '--close')
+  t.strictSame(restartArgs, ['upgrade', '--data', data, '--close'])
+
+  await upgrade(0, '--to', 'upgradable')
+  t.strictSame(restartArgs, ['upgrade', '--data', data])
+
+  await upgrade(0, '--to', 'old', '--close')
+  t.strictSame(restartArgs, ['restart', '--data', data], 'restart has no such option')
 })
 
 t.test("after pnpm 12 has installed, a running shop can't roll back to a launcher that uses pnpm 10", async t => {

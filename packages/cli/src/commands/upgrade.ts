@@ -62,7 +62,7 @@ export const upgradeCommand = defineCommand({
     const cluster = connectCluster(enterDataDirectory(args.data))
     const status = await cluster.status()
     if (args.to !== undefined) {
-      process.exitCode = await switchToVersion(args.to, status)
+      process.exitCode = await switchToVersion(args.to, status, args.close)
       return
     }
 
@@ -118,7 +118,7 @@ function activateNewBuild(dataDirectory: string): void {
 }
 
 /** Checks out `version` and runs that version's own `upgrade` command. Returns the exit code. */
-async function switchToVersion(version: string, status: SupervisorStatus): Promise<number> {
+async function switchToVersion(version: string, status: SupervisorStatus, isDowntimeAllowed: boolean): Promise<number> {
   requireSourceCheckout('upgrade --to')
   const formatLock = new FormatLock(status.data)
   const wasLocked = pathExists(formatLock.path)
@@ -144,8 +144,10 @@ async function switchToVersion(version: string, status: SupervisorStatus): Promi
     stage = 'checkedOut'
 
     // In versions without an `upgrade` command, `restart` is enough to load the checked-out code.
-    const command = target.hasUpgradeCommand ? 'upgrade' : 'restart'
-    const exitCode = await runProgram(join(projectRoot, 'bin/bazaar'), [command, '--data', status.data])
+    const args = [target.hasUpgradeCommand ? 'upgrade' : 'restart', '--data', status.data]
+    if (target.hasUpgradeCommand && isDowntimeAllowed) args.push('--close')
+
+    const exitCode = await runProgram(join(projectRoot, 'bin/bazaar'), args)
     if (exitCode === 0) stage = 'done'
     return exitCode
   } catch (error) {
