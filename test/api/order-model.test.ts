@@ -1,4 +1,6 @@
 import t from 'tap'
 import { compareWithModel } from '../support/order-model/run.ts'
 
-t.test('the shop agrees with an independent model of orders and stock', t => compareWithModel(t, 1))
+t.test('the shop agrees with an independent model of orders and stock', async t => {
+  await compareWithModel(t, { seed: 3, stepCount: 150 })
+})

@@ -27,15 +27,23 @@ import { Model } from './rules/state.ts'
 import { putProduct } from './rules/stock.ts'
 import { ComparedShop } from './shop.ts'
 
-const stepCount = Number(process.env.STEPS ?? 600)
+interface RunOptions {
+  seed: number
+  stepCount?: number
+  database?: Database
+}
+
+/** Most steps take at least 30 ms, because they read the stock back, and the catalog gets the log only that often. */
+const fullStepCount = 600
 const stepsPerMoment = 50
 const maxExpiriesAtOnce = 8
 
 /** Even on a busy machine, a reservation of this length lasts until the test moves the clock. */
 const shortHoldSeconds = 3600
 
-export async function compareWithModel(t: Test, defaultSeed: number, database?: Database): Promise<void> {
-  const seed = Number(process.env.SEED ?? defaultSeed)
+export async function compareWithModel(t: Test, { database, ...options }: RunOptions): Promise<void> {
+  const seed = Number(process.env.SEED ?? options.seed)
+  const stepCount = Number(process.env.STEPS ?? options.stepCount ?? fullStepCount)
   t.ok(Number.isInteger(seed) && stepCount > 0, `SEED=${seed} STEPS=${stepCount}`)
 
   const shop = new ComparedShop(t, database?.url)
@@ -63,7 +71,7 @@ export async function compareWithModel(t: Test, defaultSeed: number, database?: 
   }
 
   // Another seed or a shorter run may miss a rare case by chance.
-  if (process.env.SEED || process.env.STEPS) return
+  if (process.env.SEED || stepCount !== fullStepCount) return
 
   const outcomes = new Set(client.sent.map(({ outcome }) => outcome))
   t.strictSame(outcomes, new Set(['ok', ...Object.keys(errorStatuses)]), 'the run reaches every error')
@@ -133,9 +141,11 @@ async function expireReservations({ shop, model, dice }: Comparison, client: Che
 
 async function checkEverything(comparison: Comparison, database?: Database): Promise<void> {
   addMoment(comparison)
+
+  // The catalog may not have heard of an expiry yet. The check of the events waits for it, so it comes first.
+  await checkProductEvents(comparison)
   await checkProductLists(comparison)
   await checkHistories(comparison)
-  await checkProductEvents(comparison)
   await checkOrderLists(comparison)
   await checkOrderEvents(comparison)
   await checkSalesReports(comparison)
