@@ -115,7 +115,7 @@ export class EventBroadcaster implements ChangeFeedListener {
     }
   }
 
-  /** Broadcasts no change up to `index`, not even a queued one, which a skipped change may have outdated. */
+  /** Leaves the changes up to `index` for subscribers to fetch. Queued changes are dropped, as they may be outdated. */
   #skipBroadcastsTo(index: number): void {
     this.#pendingChanges.clear()
     this.#latestIndex = index

@@ -80,7 +80,7 @@ export const allowOrigins = fastifyPlugin(async (app: Service, { origins }: { or
     response.setHeader('access-control-expose-headers', '*')
   })
 
-  // A route's own `Vary` replaces the one above. A cache would then give one origin's response to another.
+  // A route that sets `Vary` overwrites `Origin`. Add it back, or a cache would give one site's response to another.
   app.addHook('onSend', (_request, reply, _body, done) => {
     const vary = reply.getHeader('vary')
     if (vary !== undefined && vary !== 'Origin') reply.header('vary', `Origin, ${vary}`)

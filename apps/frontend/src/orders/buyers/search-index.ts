@@ -14,7 +14,7 @@ export const maxSearchableOrders = 250_000
 /** A product under one of its titles. */
 interface IndexedProduct {
   readonly title: string | null
-  /** The first order that was created under this title. An order shows the titles of that time, also for later lines. */
+  /** Orders from this number on show this title. An older order shows an older title, even on a line added later. */
   readonly firstOrder: number
   sku: string | null
   text: string
