@@ -278,17 +278,24 @@ function describeProxyProblem(alert: Alert): AlertWording {
 }
 
 function describeOutage({ cause, subject, detail }: Alert): AlertWording {
+  const common = { icon: 'system', action: toSettings(t('View system'), 'system') } as const
   const isSelling = cause === 'degraded'
+
+  // Only a running replica can report a database error. It's urgent, because the leader may get the same error.
+  if (isSelling && subject !== undefined && detail !== undefined) {
+    const title = t('Replica {name} can’t use the database', { name: subject })
+    return { ...common, isUrgent: true, title, text: `${t('You can still sell')} · ${detail}` }
+  }
+
   const text = isSelling
     ? t('You can still sell. Check that its server is running.')
     : t('Selling has stopped. Check that your servers are running.')
 
   return {
-    icon: 'system',
-    isUrgent: !isSelling || detail !== undefined,
+    ...common,
+    isUrgent: !isSelling,
     title: subject === undefined ? t('The shop can’t take orders') : t('Replica {name} is down', { name: subject }),
     text: detail ? `${text} · ${detail}` : text,
-    action: toSettings(t('View system'), 'system'),
   }
 }
 
