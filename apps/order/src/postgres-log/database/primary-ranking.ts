@@ -32,7 +32,7 @@ export interface PrimaryState {
 }
 
 export type PrimaryChoice<Primary> =
-  /** Use this server. `timeline` replaces its own, so that the other servers count as outdated from now on. */
+  /** Use this server, and treat it as being on `timeline`, so that the other servers count as outdated from now on. */
   | { readonly kind: 'use'; readonly primary: Primary; readonly timeline: number }
   /** Wait for a test write on this server, and choose again. */
   | { readonly kind: 'test'; readonly primary: Primary }
@@ -76,7 +76,7 @@ function mayBeSynchronousStandby(promoted: PrimaryState, old: PrimaryState): boo
   // Only a confirmed claim counts, because a stalled primary can collect any number of unconfirmed ones. An entry of
   // the claimed term proves that it was confirmed.
   const claims = Number(old.term > promoted.claimedTerm)
-  // This counts at most two missing batches, which is already more than the limit.
+  // Any number of missing batches above two counts as two, which is enough to rule the standby out.
   const batches = Number(old.index > promoted.index) + Number(old.indexBeforeLastBatch > promoted.index)
   const heartbeats = Math.max(0, old.heartbeatCount - promoted.heartbeatCount)
   return claims + batches + heartbeats + Number(old.hasPendingWrite) <= 1

@@ -34,7 +34,10 @@ export class UndecidedPrimaries {
     this.#respondedAtMs.clear()
   }
 
-  /** Notes the result of an attempt to connect, and returns whether a primary that failed may still be running. */
+  /**
+   * Records an attempt to connect to all servers, in which null means success. Returns true if one of these primaries
+   * couldn't be connected to, but isn't known to have stopped.
+   */
   mustKeepWaiting(errorsByServer: ReadonlyMap<string, DatabaseError | null>): boolean {
     for (const [server, respondedAtMs] of this.#respondedAtMs) {
       const error = errorsByServer.get(server)

@@ -85,8 +85,9 @@ ON CONFLICT (name) DO UPDATE SET (price, quantity, on_sale, title, per_customer)
 
 /**
  * SQL that is true if `bazaar_stock` has a garbled SKU. In a SKU such as `DVD\udemy`, releases up to 1.7 replace "demy"
- * with the letters "fffd", which splits the product's stock between two rows. They also do so during an upgrade and
- * after a rollback. The view `stock` ignores a garbled table, and the next replica that starts clears it.
+ * with the letters "fffd", which splits the product's stock between two rows. Repairing the table once isn't enough,
+ * because such a release may still write to it during an upgrade or after a rollback. So the view `stock` ignores a
+ * garbled table, and the next replica that starts clears it.
  */
 const isStockGarbled = String.raw`EXISTS (SELECT FROM bazaar_stock WHERE strpos(name, '\ufffd') > 0)`
 

@@ -22,8 +22,8 @@ import { withPayment } from './store-orders.ts'
 import type { TestOrders } from './test-orders.ts'
 
 /**
- * A lost order with a higher number counts as edited in Stripe, because skipping numbers can't be undone. The limit has
- * room for the highest `restore --next-number`, 10^12, and for the tenth that another restore skips.
+ * The shop skips past a lost order's number only up to this limit. A higher number was probably edited in Stripe, and
+ * skipping can't be undone. Real numbers are lower: `restore --next-number` allows 10^12, and a later restore adds 10%.
  */
 const maxLostOrderNumber = 1.2e12
 
