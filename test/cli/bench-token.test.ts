@@ -38,6 +38,16 @@ t.test('a token lets bench order from a closed shop', async t => {
   t.strictSame(await fetchStock(), stock)
 })
 
+t.test('bench adds no stock that a purchase limit would keep it from buying back', async t => {
+  await shop.requestOrThrow('PUT', '/products/Tux', { perCustomer: 2 })
+  const latestOrder = await fetchLatestOrder()
+
+  for (const token of [shop.adminToken, '']) {
+    assertShape(t, await bench(token), { status: 1, stderr: /"Tux" has a purchase limit, .* Use --p 0 / })
+  }
+  t.strictSame(await fetchLatestOrder(), latestOrder)
+})
+
 t.test("even the owner's token orders nothing from a shop with an online store", async t => {
   await openStore(shop)
   const latestOrder = await fetchLatestOrder()

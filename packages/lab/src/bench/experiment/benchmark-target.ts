@@ -52,8 +52,11 @@ export async function openBenchmarkTarget(
     initialProducts,
     orders,
     network: await measureNetworkLatency(url),
-    /** Returns why the benchmark must not order with its token, or null. Without a token, the shop itself refuses. */
-    findOrderObstacle: async () => (token === undefined ? null : findOrderObstacle(shopper).catch(failWith)),
+    /** Returns why the benchmark must not order, or null. */
+    async findOrderObstacle(): Promise<string | null> {
+      const tokenObstacle = token === undefined ? null : await findTokenObstacle(shopper).catch(failWith)
+      return tokenObstacle ?? findLimitObstacle(initialProducts)
+    },
   }
 }
 
@@ -64,11 +67,19 @@ function explainError(error: Error): string {
   return error.message.includes('SSL routines') ? "the server doesn't support TLS" : error.message
 }
 
-async function findOrderObstacle(client: CheckoutClient): Promise<string | null> {
+/** Without a token, the shop itself refuses in these cases. */
+async function findTokenObstacle(client: CheckoutClient): Promise<string | null> {
   if (await client.hasOnlineStore()) return 'it has an online store, whose customers could buy the extra stock'
 
   // A token that can only add stock couldn't remove it again.
   return (await client.hasOrdersPermission()) ? null : 'BAZAAR_TOKEN lacks the orders permission'
+}
+
+/** A limited product can be returned without a customer, but not ordered. */
+function findLimitObstacle(products: readonly Product[]): string | null {
+  const limited = products.find(({ perCustomer }) => perCustomer !== undefined)
+  if (limited === undefined) return null
+  return `${JSON.stringify(limited.name)} has a purchase limit, so its extra stock couldn't be bought back`
 }
 
 /** Measures the network round-trip time in ms by timing several TCP handshakes. */
