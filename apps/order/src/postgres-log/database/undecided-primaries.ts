@@ -43,7 +43,7 @@ export class UndecidedPrimaries {
       const error = errorsByServer.get(server)
 
       // An error from PostgreSQL itself, such as "too many connections", is a response too.
-      const hasResponded = error === null || error instanceof pg.DatabaseError
+      const hasResponded = error === null || (error instanceof pg.DatabaseError && !isPoolerWithoutServer(error))
       const hasStopped = stoppedCodes.includes(error?.code) || this.#clock.now() - respondedAtMs >= maxSilenceMs
       if (hasResponded) this.add(server)
       else if (hasStopped) this.#respondedAtMs.delete(server)
@@ -51,4 +51,12 @@ export class UndecidedPrimaries {
 
     return [...errorsByServer].some(([server, error]) => error !== null && this.#respondedAtMs.has(server))
   }
+}
+
+/**
+ * PgBouncer keeps answering after its database has stopped, so its own errors, which all have the code 08P01, count as
+ * silence. The exception is that it has too many clients, since a leader may be one of them.
+ */
+function isPoolerWithoutServer({ code, message }: pg.DatabaseError): boolean {
+  return code === '08P01' && !message.includes('no more connections allowed')
 }
