@@ -5,7 +5,6 @@ import { describePickupWait } from '../src/admin/orders/pickups.ts'
 import { willCustomerSeeTracking } from '../src/admin/orders/tracking-visibility.ts'
 import { acceptScannedLabel } from '../src/admin/shipping/tracking-drafts.ts'
 import { openAdmin } from './fixtures/admin.ts'
-import { mockApi } from './fixtures/api.ts'
 
 const lines = [{ name: 'MUG', price: 8, quantity: 1, returned: 0 }]
 const buyer = { name: 'Kim Lee', email: 'kim@example.org', address: { line1: 'Gleisweg 9' } }
@@ -16,24 +15,25 @@ const createOrder = (details: object = {}) =>
 t.beforeEach(() => openAdmin({ sendsEmail: true }))
 
 t.test('tracking is promised for an online order, but not for one from the Register or the API', async t => {
-  t.equal(await willCustomerSeeTracking(createOrder(online)), true)
-  t.equal(await willCustomerSeeTracking(createOrder({ key: 'page-1' })), false)
-  t.equal(await willCustomerSeeTracking(createOrder()), false)
+  t.equal(willCustomerSeeTracking(createOrder(online)), true)
+  t.equal(willCustomerSeeTracking(createOrder({ key: 'page-1' })), false)
+  t.equal(willCustomerSeeTracking(createOrder()), false)
 })
 
 t.test('tracking is promised for a replacement only if its shipping email is still to come', async t => {
   const isPromised = (original: object, replacement: object = {}) => {
-    mockApi({ data: createOrder({ number: 3, ...original }) })
-    return willCustomerSeeTracking(createOrder({ key: 'page-replace-3-abc123', ...replacement }))
+    cacheOrders([createOrder({ number: 3, ...original })])
+    return willCustomerSeeTracking(createOrder({ key: 'page-replace-3-abc123', reference: 'R-3', ...replacement }))
   }
 
-  t.equal(await isPromised(online), true)
-  t.equal(await isPromised({ key: 'page-1' }), false)
-  t.equal(await isPromised(online, { packed: true }), false)
-  t.equal(await isPromised(online, { buyer: { ...buyer, email: null } }), false)
+  t.equal(isPromised(online), true)
+  t.equal(isPromised({ key: 'page-1' }), false)
+  t.equal(isPromised(online, { reference: undefined }), false, "a guest's order with such a key")
+  t.equal(isPromised(online, { packed: true }), false)
+  t.equal(isPromised(online, { buyer: { ...buyer, email: null } }), false)
 
   openAdmin({ sendsEmail: false })
-  t.equal(await isPromised(online), false)
+  t.equal(isPromised(online), false)
 })
 
 t.test('a label can be scanned for a second order to the same recipient', async t => {

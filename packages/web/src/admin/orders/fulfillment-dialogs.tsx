@@ -9,7 +9,6 @@ import {
 } from '@bazaar/contract/api/shipping'
 import { useId, useState } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
-import { useAsyncData } from '../../shared/ui/hooks.ts'
 import { formatCurrency } from '../state/format.ts'
 import { Field, TextField } from '../ui/fields.tsx'
 import { Notice } from '../ui/layout.tsx'
@@ -34,10 +33,6 @@ export function TrackingDialog({ state }: { state: DialogState }) {
   const [typedNumber, setTypedNumber] = useState(order.tracking?.number ?? '')
   const [typedCarrier, setTypedCarrier] = useState<string | null>(null)
   const carrierListId = useId()
-  const { data: reachesCustomer } = useAsyncData(
-    () => willCustomerSeeTracking(order),
-    [order.packed, order.buyer?.email],
-  )
 
   const number = normalizeTrackingNumber(typedNumber)
   const isValid = number === '' || isValidTrackingNumber(number)
@@ -72,7 +67,7 @@ export function TrackingDialog({ state }: { state: DialogState }) {
       <TextField
         label={t('Carrier')}
         hint={
-          reachesCustomer
+          willCustomerSeeTracking(order)
             ? t('With a carrier from the list, the customer gets a tracking link.')
             : t('With a carrier from the list, you can track the parcel from this order.')
         }

@@ -1,19 +1,16 @@
 import type { OrderWithBuyer } from '@bazaar/contract'
-import { getReplacedOrderNumber } from '@bazaar/contract/api/replacements'
-import { apiGet } from '../../shared/api.ts'
 import { shopInfo } from '../state/shop-info.ts'
+import { getCachedOriginal } from './order-cache.ts'
 
 /**
  * Whether a tracking number that is saved now reaches the customer. An online order shows it on its order page. A
  * replacement for one has only its shipping email, which is sent once. Other orders have neither.
  */
-export async function willCustomerSeeTracking({ payment, key, packed, buyer }: OrderWithBuyer): Promise<boolean> {
-  if (payment !== undefined) return true
+export function willCustomerSeeTracking(order: OrderWithBuyer): boolean {
+  if (order.payment !== undefined) return true
 
-  const replacedNumber = getReplacedOrderNumber(key)
   const sendsEmail = shopInfo.value?.sendsEmail && !shopInfo.value.isPaused
-  if (replacedNumber === null || packed || !buyer?.email || !sendsEmail) return false
+  if (order.packed || !order.buyer?.email || !sendsEmail) return false
 
-  const { data: original } = await apiGet(`/orders/${replacedNumber}`)
-  return original.payment !== undefined
+  return getCachedOriginal(order)?.payment !== undefined
 }
