@@ -11,7 +11,7 @@ export function createReplacementKey(original: number, random: string): string {
 
 /**
  * Takes a key as the API shows it or as the log stores it, and returns null unless it's a replacement's. A client
- * without a token can give a single-product order any key, so the result counts only for a cart.
+ * without a token can give a single-product order any key, so the caller must rule out such orders.
  */
 export function getReplacedOrderNumber(key: string | null | undefined): number | null {
   const match = replacementKeyPattern.exec(parseScopedKey(key ?? '').key)

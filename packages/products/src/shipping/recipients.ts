@@ -1,6 +1,6 @@
 import type { OrderWithBuyer } from '@bazaar/contract'
 
-/** Whether two orders can share a parcel. That is unknown without a name and an address, so the answer is then no. */
+/** Whether two orders can share a parcel. False if either one lacks a name or an address. */
 export function hasSameRecipient(order: OrderWithBuyer, other: OrderWithBuyer | undefined): boolean {
   const recipient = normalizeRecipient(order.buyer)
   return recipient !== null && recipient === normalizeRecipient(other?.buyer)

@@ -170,7 +170,7 @@ async function fetchVariants({ lines }: OrderDetails): Promise<Map<string, Varia
 const isReplacing = ({ path, key }: OutboxRequest, order: OrderDetails): boolean =>
   path === '/orders' && getReplacedOrderNumber(key) === getFirstOrderNumber(order)
 
-// The outcome comes from the outbox rather than after `await`, so a dialog that a reload has reopened closes too.
+// After a reload, the outbox resends the request, and no dialog awaits it. So this listener closes the dialog.
 finishedListeners.push((request, response) => {
   const replacement = (response as { data?: OrderDetails } | null)?.data
   if (!replacement?.number || !isReplacing(request, replacement)) return

@@ -20,7 +20,7 @@ export interface ReplacementLine {
 
 export const notReplaceableMessage = t('You can’t send a replacement for this order in its current state.')
 
-/** Replacing a replacement links to the order that was paid for. */
+/** The number of the order that was paid for: the original's for a replacement, and otherwise the order's own. */
 export const getFirstOrderNumber = (order: OrderDetails): number => getReplacedNumber(order) ?? order.number
 
 export function canReplace(order: OrderWithBuyer): boolean {
@@ -44,7 +44,7 @@ export function countAvailableUnits(name: string, otherLines: readonly Replaceme
   return Math.max(0, Math.min(stock, perCustomer) - taken)
 }
 
-/** An integration may use the same reference for an order of its own, so the key decides. */
+/** Searches by reference, and then checks each key, because an integration's order may have the same reference. */
 export async function loadReplacements(original: number): Promise<OrderWithBuyer[]> {
   const orders = await apiGetAll(`/orders?reference=${getReplacementReference(original)}&limit=${maxOrdersPerPage}`)
   const replacements = orders.filter(order => getReplacedNumber(order) === original)

@@ -23,7 +23,7 @@ export async function resolveReplacement(
   order: LoggedOrder | null,
   orders: Pick<StoreOrders, 'findWithPayment'>,
 ): Promise<EmailedOrder | null> {
-  // A client without a token can place a single-product order with any key.
+  // A single-product (`plain`) order is never a replacement, because a client without a token can give it any key.
   if (order === null || order.plain !== undefined) return null
 
   const replacedNumber = getReplacedOrderNumber(order.key)
