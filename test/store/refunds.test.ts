@@ -191,6 +191,22 @@ t.test("a full refund in Stripe's Dashboard cancels the order", async t => {
   t.hasStrict(await store.getOrder(number), { state: 'cancelled', refunded: 34 })
 })
 
+t.test("a full refund in Stripe's Dashboard restocks everything but a product that was reported missing", async t => {
+  const [vase, mug] = [await store.addProduct({ quantity: 3 }), await store.addProduct({ quantity: 3 })]
+  const buyBoth = () => buy(store, stripe, { lines: [vase, mug].map(({ name }) => ({ name, quantity: 1 })) })
+
+  const reported = await buyBoth()
+  await store.requestOrThrow('PATCH', `/orders/${reported.number}`, { data: { missing: vase.name } })
+  const orders = [reported, await buyBoth(), await buyBoth()]
+
+  for (const [index, { page, number }] of orders.entries()) {
+    stripe.refund(page)
+    await store.reconcile()
+    t.equal((await store.getOrder(number)).state, 'cancelled')
+    t.strictSame([await store.getStock(vase.name), await store.getStock(mug.name)], [0, index + 1])
+  }
+})
+
 t.test('a dispute blocks shipping and refunds until it is won', async t => {
   const { page, number } = await buyOne()
   const pack = () => store.request('PATCH', `/orders/${number}`, { packed: true })

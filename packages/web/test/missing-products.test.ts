@@ -1,8 +1,8 @@
 import './fixtures/browser-globals.ts'
 import type { OrderDetails } from '@bazaar/contract'
 import t from 'tap'
-import { planCancellation } from '../src/admin/orders/cancel-order.ts'
-import { missingProducts } from '../src/admin/orders/missing-products.ts'
+import { planCancellation, submitCancellation } from '../src/admin/orders/cancel-order.ts'
+import { missingProducts, takeBackItems } from '../src/admin/orders/missing-products.ts'
 import { cachedOrders, cacheOrders } from '../src/admin/orders/order-cache.ts'
 import { markProductFound, reportMissingProduct } from '../src/admin/shipping/packing-claims.ts'
 import { openAdmin } from './fixtures/admin.ts'
@@ -52,36 +52,50 @@ t.test("another order's report counts only for items that should still be on the
   t.equal(await isRestocked(addOrder(5, { packed: undefined })), true, 'a sale in the Register')
 })
 
-t.test('the alert ends once no order waits for the product', async t => {
-  addOrder(1, { ...reported, ...vaseRemoved })
-  addOrder(2)
-  t.strictSame([...missingProducts.value], ['VASE'])
-
-  addOrder(2, vaseRemoved)
-  t.strictSame([...missingProducts.value], [])
-})
-
 t.test('finding a product also clears the report of an order on hold', async t => {
   const { requests } = mockApi({ data: addOrder(1, { ...reported, ...withdrawn }) })
   await markProductFound('VASE')
   t.strictSame(requests, [['PATCH /orders/1', { data: { missing: null } }]])
 })
 
-t.test("an ended alert doesn't come back for a later order", async t => {
-  addOrder(1, { ...reported, ...vaseRemoved, updatedAt: '2026-12-19T10:00:00Z' })
+t.test("an ended alert doesn't come back for a later order, even if the reporting order changes again", async t => {
+  addOrder(1, { ...reported, ...vaseRemoved, updatedAt: '2026-12-21T10:00:00Z' })
   t.equal(await isRestocked(addOrder(2, { createdAt: '2026-12-20T10:00:00Z' })), true)
   t.strictSame([...missingProducts.value], [])
 })
 
-t.test('a report is copied to the other orders that wait for the product, unless they are being packed', async t => {
-  const [first, second] = [addOrder(1), addOrder(2, { data: { missing: 'MUG' } })]
-  addOrder(3, { lines: [mug] })
-  addOrder(4, { data: { packer: 'Kim' } })
+t.test('a report changes only its own order', async t => {
+  addOrder(2)
+  const { requests } = mockApi({ data: addOrder(1) })
+  await reportMissingProduct(addOrder(1), 'VASE')
+  t.strictSame(requests, [['PATCH /orders/1', { data: { packer: null, missing: 'VASE' } }]])
+})
 
-  const { requests } = mockApi({ data: first }, { data: second })
-  await reportMissingProduct(first, 'VASE')
-  t.strictSame(requests, [
-    ['PATCH /orders/1', { data: { packer: null, missing: 'VASE' } }],
+t.test("a canceled order's report moves to an order that waits, preferably one that nobody is packing", async t => {
+  const first = addOrder(1, reported)
+  const second = addOrder(2, { data: { missing: 'MUG' } })
+  const others = [addOrder(3, { lines: [mug] }), addOrder(4, { data: { packer: 'Kim' } }), addOrder(5, withdrawn)]
+
+  const { requests } = mockApi({ data: [first, second, ...others], next: null }, { data: second }, { data: first })
+  await submitCancellation(first, false)
+  t.strictSame(requests.slice(1), [
     ['PATCH /orders/2', { data: { missing: 'MUG\nVASE' } }],
+    ['PATCH /orders/1', { state: 'cancelled', restock: false }],
   ])
+})
+
+t.test("a report doesn't move if its item is restocked, stays in the order, or has shipped", async t => {
+  addOrder(2)
+
+  for (const [name, restock, packed] of [
+    ['VASE', true, false],
+    ['MUG', false, false],
+    ['VASE', false, true],
+  ] as const) {
+    const order = addOrder(1, { ...reported, packed })
+    const change = { lines: [{ name, returned: 1 }], restock }
+    const { requests } = mockApi({ data: order })
+    await takeBackItems(order, change)
+    t.strictSame(requests, [['PATCH /orders/1', change]])
+  }
 })

@@ -1,10 +1,9 @@
 import type { OrderDetails, RefundMethod } from '@bazaar/contract'
 import { t } from '../../shared/i18n.ts'
 import { findShortProducts } from '../state/short-counts.ts'
-import { getPossiblyLostProducts } from './missing-products.ts'
-import { cacheOrders } from './order-cache.ts'
+import { getPossiblyLostProducts, takeBackItems } from './missing-products.ts'
 import { getOrderedTitle, isPaidThroughStripe } from './order-helpers.ts'
-import { refundOrder, sendOrderUpdate } from './order-updates.ts'
+import { refundOrder } from './order-updates.ts'
 import { hasParcel } from './parcel-contents.ts'
 import { getRefundableAmount, isStillInShop } from './refund-plan.ts'
 
@@ -60,7 +59,6 @@ export async function submitCancellation(order: OrderDetails, restock: boolean, 
     return
   }
 
-  const canceled = await sendOrderUpdate(order, { state: 'cancelled', restock })
-  cacheOrders([canceled])
+  const canceled = await takeBackItems(order, { state: 'cancelled', restock })
   if (refundsNow) await refundOrder(canceled, amount, { method })
 }

@@ -1,10 +1,13 @@
 /** A packer reports a product as missing on one order, which holds up every order that has it. */
-import type { OrderDetails } from '@bazaar/contract'
-import { getHoldReason } from '@bazaar/contract/api/order-status'
+import type { OrderChange, OrderDetails } from '@bazaar/contract'
+import { findMissingNames, getOpenReports, planReportTransfers } from '@bazaar/contract/api/missing-items'
+import { getHoldReason, hasItemsToShip } from '@bazaar/contract/api/order-status'
 import { computed } from '@preact/signals'
+import { catchApiError } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
-import { ordersToShip } from './order-cache.ts'
+import { cacheOrders, loadOrdersToShip, ordersToShip } from './order-cache.ts'
 import { getUnreturnedLines } from './order-helpers.ts'
+import { sendOrderUpdate, updateOrderIfUnchanged } from './order-updates.ts'
 
 export const lateItemHint = t(
   'An order has one shipment. If an item is late, mark the order as shipped only when its last package leaves.',
@@ -14,20 +17,17 @@ export const lateItemHint = t(
 export const missingProducts = computed(() => new Set(splitNames(missingProductNames.value)))
 
 /** As text, so that an unrelated order event doesn't make a new set and render every row. */
-const missingProductNames = computed(() => {
-  const orders = ordersToShip.value.filter(order => getHoldReason(order) === null)
-  const reporters = orders.filter(order => getReportedMissing(order).length > 0)
-  return [...new Set(orders.flatMap(order => findReportedNames(order, reporters)))].join('\n')
-})
+const missingProductNames = computed(() =>
+  ordersToShip.value
+    .filter(order => getHoldReason(order) === null)
+    .flatMap(getOpenReports)
+    .join('\n'),
+)
 
-export const getUnreturnedNames = (order: OrderDetails): string[] => getUnreturnedLines(order).map(({ name }) => name)
-
-const splitNames = (text = ''): string[] => (text === '' ? [] : text.split('\n'))
-
-export const getReportedMissing = ({ data }: OrderDetails): string[] => splitNames(data?.missing)
+const splitNames = (text: string): string[] => (text === '' ? [] : text.split('\n'))
 
 export const getMissingProducts = (order: OrderDetails): string[] =>
-  getUnreturnedNames(order).filter(name => missingProducts.value.has(name))
+  getUnreturnedLines(order).flatMap(({ name }) => (missingProducts.value.has(name) ? [name] : []))
 
 /**
  * The order's products that may not exist, and so shouldn't be restocked. Reports on orders that are on hold count
@@ -35,17 +35,29 @@ export const getMissingProducts = (order: OrderDetails): string[] =>
  */
 export function getPossiblyLostProducts(order: OrderDetails): string[] {
   const isOnShelf = order.packed === false || order.state === 'held'
-  return findReportedNames(order, [order, ...(isOnShelf ? ordersToShip.value : [])])
+  return findMissingNames(order, isOnShelf ? ordersToShip.value : [])
 }
 
 /**
- * The order's products that any of `reporters` has reported missing. If the item was removed from the reporting order,
- * its report applies only to orders from before that order's last change, since later ones may be for new stock.
+ * Cancels an order or takes back some of its items. If a missing item is among them, another order that waits for it
+ * takes over the report. A seller who restocks the item has found it, so the report then ends.
  */
-function findReportedNames(order: OrderDetails, reporters: readonly OrderDetails[]): string[] {
-  const applies = (reporter: OrderDetails, name: string) =>
-    getReportedMissing(reporter).includes(name) &&
-    (getUnreturnedNames(reporter).includes(name) || (order.createdAt ?? '') <= (reporter.updatedAt ?? ''))
+export async function takeBackItems(order: OrderDetails, change: OrderChange): Promise<OrderDetails> {
+  if (change.restock === false && hasItemsToShip(order)) await transferReports(order, change)
 
-  return getUnreturnedNames(order).filter(name => reporters.some(reporter => applies(reporter, name)))
+  const updated = await sendOrderUpdate(order, change)
+  cacheOrders([updated])
+  return updated
+}
+
+async function transferReports(order: OrderDetails, { lines }: OrderChange): Promise<void> {
+  const names = getOpenReports(order).filter(name => lines === undefined || lines.some(line => line.name === name))
+  if (names.length === 0) return
+
+  await loadOrdersToShip()
+  for (const [target, missing] of planReportTransfers(names, ordersToShip.peek())) {
+    // The other order's `data` may be full, which must not keep this order from being changed.
+    const error = await catchApiError(() => updateOrderIfUnchanged(target, { data: { missing } }))
+    if (error !== null && error.reason !== 'INVALID') throw error
+  }
 }

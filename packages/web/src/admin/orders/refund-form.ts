@@ -6,10 +6,10 @@ import { formatCurrency } from '../state/format.ts'
 import { getErrorMessages } from '../ui/error-messages.ts'
 import { isParseError, parseRefundInput } from '../ui/number-input.ts'
 import { showToast } from '../ui/toast-state.ts'
-import { cacheOrders } from './order-cache.ts'
+import { takeBackItems } from './missing-products.ts'
 import { isSentByStripe } from './order-helpers.ts'
 import { isRefundUnderway } from './order-status.ts'
-import { refundOrder, sendOrderUpdate, updateOrderIfUnchanged } from './order-updates.ts'
+import { refundOrder, updateOrderIfUnchanged } from './order-updates.ts'
 import {
   createReturnChange,
   getFailedRefundAmount,
@@ -81,8 +81,7 @@ export async function submitRefund(
     : createReturnChange(order, quantities, restock)
 
   const hasItemStep = itemChange !== null && !cancelsWithRefund
-  const prepared = hasItemStep ? await sendOrderUpdate(order, itemChange) : order
-  cacheOrders([prepared])
+  const prepared = hasItemStep ? await takeBackItems(order, itemChange) : order
 
   // A change that someone else has already made succeeds whatever the version. They may have refunded it, too.
   if (sumIssuedRefunds(prepared) !== sumIssuedRefunds(order)) throw new ApiRequestError('CHANGED', '')

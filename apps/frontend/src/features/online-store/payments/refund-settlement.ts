@@ -88,16 +88,10 @@ export function syncRefunds(
     update: {
       payment,
       refunded: refunded === (order.refunded ?? 0) ? undefined : refunded,
-      change: shouldCancel ? { state: 'cancelled', ...(hasMissingItem(order) && { restock: false }) } : undefined,
+      change: shouldCancel ? { state: 'cancelled' } : undefined,
     },
     by: hasRisen ? refunds.findLast(({ status }) => status === 'succeeded')?.by : undefined,
   }
-}
-
-/** Whether a packer has reported one of the remaining items as missing. Restocking would put it back on sale. */
-function hasMissingItem({ data, lines }: StoreOrder): boolean {
-  const names = data?.missing?.split('\n') ?? []
-  return lines.some(({ name, quantity, returned }) => returned < quantity && names.includes(name))
 }
 
 /**

@@ -5,6 +5,7 @@ import type { StripeGateway } from '../stripe/gateway.ts'
 import { type PaymentSnapshot, type RefundAttempt, StripeError } from '../stripe/types.ts'
 import type { PaymentBasics } from './basics.ts'
 import type { CheckoutImport } from './checkout-import.ts'
+import { removeMissingItems } from './missing-items.ts'
 import { requireStripe } from './payment-account.ts'
 import { createRefundRejectedUpdate } from './refund-settlement.ts'
 import { decide, isSessionOverdue } from './settlement.ts'
@@ -194,6 +195,10 @@ export class Settler {
 
   async #applyUpdate(settlement: Settlement, update: PaymentUpdate, by: string | undefined): Promise<boolean> {
     const { order } = settlement
+
+    // If this removes an item, the update below conflicts with that change, and the settlement starts over.
+    if (update.change?.state === 'cancelled') await removeMissingItems(order, this.#deps.orders)
+
     try {
       settlement.order = await this.#deps.orders.updatePayment(order, update, by)
     } catch (error) {

@@ -4,10 +4,12 @@ import {
   type Command,
   type CommandSuccess,
   type Extra,
+  getOrderETag,
   getOrderPayment,
   isStoreOrder,
   type LineRequest,
   type LoggedOrder,
+  type OrderChange,
   type OrderPage,
   type PaymentUpdate,
   storeKeyPrefix,
@@ -40,7 +42,10 @@ export interface Cart {
 
 export type RebuiltOrder = Omit<Extract<Command, { type: 'rebuild' }>, 'type' | 'key'>
 
-type ListQuery = { storeOrders: 'active' | 'all'; since: number; count: number } | { state: 'held'; limit: number }
+type ListQuery =
+  | { storeOrders: 'active' | 'all'; since: number; count: number }
+  | { state: 'held'; limit: number }
+  | { packed: false; limit: number }
 
 export interface StoreOrdersDeps {
   readonly commands: Pick<CommandSender, 'submit'>
@@ -90,6 +95,12 @@ export class StoreOrders {
       throw new BazaarError('KEY_REUSED', `the idempotency key ${clientKey} was already used for a different request`)
     })
     return withPayment(updated) as StoreOrder
+  }
+
+  /** Changes an order of any channel. @throws BazaarError `CHANGED` if it has changed since it was read */
+  async changeIfUnchanged(order: LoggedOrder, change: OrderChange): Promise<void> {
+    const key = `${storeKeyPrefix}change ${randomUUID()}`
+    await this.#submit({ type: 'change', key, number: order.number, change, ifMatch: getOrderETag(order) })
   }
 
   /** Cancels an order that never got a session. Does nothing if it has changed since it was read. */
@@ -153,6 +164,11 @@ export class StoreOrders {
   /** Every order that reserves items, including those that weren't placed in the online store. */
   listReserved(): AsyncGenerator<LoggedOrder> {
     return this.#list({ state: 'held', limit: ordersPerPage })
+  }
+
+  /** Every paid order that has items to ship, including those that weren't placed in the online store. */
+  listUnshipped(): AsyncGenerator<LoggedOrder> {
+    return this.#list({ packed: false, limit: ordersPerPage })
   }
 
   /** The orders that were created at or after `since` (in ms since 1970), oldest first. */

@@ -301,12 +301,6 @@ testRows('a refund at Stripe', [
     update({ ...synced, refunded: 25 }, { refunded: 25, ...cancel }),
   ],
   [
-    "doesn't restock an order with an item that was reported missing",
-    createPaidOrder({}, { data: { missing: 'cap\nmug' } }),
-    withRefunds(['succeeded', 2500]),
-    update({ ...synced, refunded: 25 }, { refunded: 25, change: { state: 'cancelled', restock: false } }),
-  ],
-  [
     "doesn't cancel a shipped order",
     createPaidOrder({}, { packed: true }),
     withRefunds(['succeeded', 2500]),
