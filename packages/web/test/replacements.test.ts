@@ -3,10 +3,12 @@ import t from 'tap'
 import { planProductRefund } from '../src/admin/buyers/product-refund-plan.ts'
 import { cachedOrders } from '../src/admin/orders/order-cache.ts'
 import { getCustomerNumber, isRegisterOrder, isReplacement } from '../src/admin/orders/order-helpers.ts'
+import { loadOrderCounts } from '../src/admin/orders/parcel-contents.ts'
 import { canReplace, countAvailableUnits } from '../src/admin/orders/replacements.ts'
 import { getCartQuantity, setCartQuantity } from '../src/admin/register/cart.ts'
 import { finishedListeners } from '../src/admin/state/outbox.ts'
 import { openAdmin } from './fixtures/admin.ts'
+import { mockApi } from './fixtures/api.ts'
 
 const mugs = { name: 'MUG', price: 8, quantity: 3, returned: 0 }
 const payment = { status: 'paid', amount: 24 }
@@ -29,12 +31,16 @@ const replacement = createOrder({
 t.beforeEach(() => openAdmin())
 
 t.test('only a shipped sale that still stands can be replaced', async t => {
+  mockApi({ data: { skusWithoutShipping: ['SEAT'] } })
+  await loadOrderCounts()
+
   for (const details of [{}, { refunded: 8 }, { payment: undefined }]) {
     t.equal(canReplace(createOrder(details)), true, JSON.stringify(details))
   }
 
   for (const details of [
     { packed: false },
+    { lines: [{ ...mugs, name: 'SEAT' }] },
     { state: 'cancelled' },
     { buyer: { address: null } },
     { isErased: true },
@@ -44,6 +50,7 @@ t.test('only a shipped sale that still stands can be replaced', async t => {
     { payment: { ...payment, delivery: { isPickup: true } } },
     { payment: { ...payment, isTest: true } },
     { payment: { ...payment, dispute: {} } },
+    { payment: { ...payment, chargedBack: 8 } },
     { payment: { ...payment, withdrawnAt: '2026-12-19T00:00:00.000Z' } },
   ]) {
     t.equal(canReplace(createOrder(details)), false, JSON.stringify(details))
