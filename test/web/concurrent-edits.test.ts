@@ -338,6 +338,25 @@ t.test('stock that someone else has corrected is never corrected twice', async t
   await waitFor('the import to keep the sale', async () => (await readStock()) === 19)
 })
 
+t.test("a count that arrives while an import is saved isn't applied twice", async t => {
+  await callApi('PUT', '/products/URN', { title: 'Urn', price: 80, quantity: 5 })
+  const page = await openPage(t, browser, signInUrl)
+  await openView(page, 'Products')
+  await page.route('**/URN/stock', async route => {
+    await callApi('POST', '/products/URN/stock', { counted: 8, seen: 5 })
+    await route.continue()
+  })
+
+  await page.getByRole('link', { name: 'Import', exact: true }).click()
+  const buffer = Buffer.from('SKU,Quantity\nURN,9\n')
+  await page.locator('input[type=file]').setInputFiles({ name: 'count.csv', mimeType: 'text/csv', buffer })
+  await page.getByLabel('Update stock from the file').check()
+  await page.getByRole('button', { name: /^Import 1 / }).click()
+  await page.getByText('someone else counted it during the import').waitFor()
+  t.equal((await callApi<{ quantity: number }>('GET', '/products/URN')).quantity, 8)
+  await page.context().close()
+})
+
 t.test('a correction that arrives while another is on its way counts once, even after a sale', async t => {
   await callApi('PUT', '/products/JUG', { title: 'Jug', price: 80, quantity: 0 })
   const page = await openPage(t, browser, signInUrl)

@@ -22,9 +22,9 @@ import {
 import { CommandLineError, exitCodes, promptUser } from '@bazaar/terminal'
 import { fetchShopTimeZone, type ShopConnection } from '../shop/shop-connection.ts'
 import { fetchShopInfo } from '../shop/shop-summary.ts'
-import { fetchAllListings, fetchAllProducts, fetchArchivedProducts } from './catalog.ts'
+import { fetchAllListings, fetchArchivedProducts } from './catalog.ts'
+import { planWithGuardedCounts } from './guard-counts.ts'
 import { createImportTarget } from './import-target.ts'
-import { allowForLaterCounts } from './later-counts.ts'
 import { loadColumnMappings, parseColumnOptions, readProductFile, saveColumnMappings } from './product-file.ts'
 import { printShortages } from './shortages.ts'
 
@@ -48,7 +48,6 @@ interface PreparedImport {
 /** Shows what a file would change in a running shop, and applies it once the user confirms. */
 export async function runProductImport(shop: ShopConnection, path: string, flags: ImportFlags): Promise<void> {
   const { plan, shopListings } = await previewImport(shop, path, flags)
-  const previewedAt = new Date().toISOString()
   if (flags['dry-run']) return console.log('dry run: nothing was changed')
 
   const changeCount = countPlannedChanges(plan)
@@ -62,8 +61,6 @@ export async function runProductImport(shop: ShopConnection, path: string, flags
 
   const tryFetchLogFormat = () => fetchLogFormat(shop.status).catch(() => null)
   const formatBefore = await tryFetchLogFormat()
-
-  if (!flags.yes) plan.counts = await allowForLaterCounts(shop, plan.counts, previewedAt)
 
   const target = createImportTarget(shop, { allowPrivateUrls: flags['allow-private-urls'] })
   const result = await applyImport(plan, target, { shopListings, shouldDownloadImages, onProgress: printProgress })
@@ -132,18 +129,18 @@ async function previewImport(shop: ShopConnection, path: string, flags: ImportFl
 
 async function planFile(shop: ShopConnection, file: ProductFile, flags: ImportFlags): Promise<PreparedImport> {
   const shopListings = (file.stockCount ?? file).listings.length === 0 ? [] : await fetchAllListings(shop)
-  const shopProducts = await fetchAllProducts(shop)
-  if (file.stockCount !== null) {
-    const plan = planStockCount(file.stockCount, shopProducts, shopListings)
-    const { priceHint } = file.stockCount
-    if (plan.matchCount === 0 && priceHint !== null) {
-      throw new ClusterError('PRODUCTS_UNREADABLE', `the shop has none of these products: ${priceHint}`)
-    }
+  const { stockCount } = file
+  if (stockCount !== null) {
+    const plan = await planWithGuardedCounts(shop, shopProducts => {
+      const countPlan = planStockCount(stockCount, shopProducts, shopListings)
+      if (countPlan.matchCount > 0 || stockCount.priceHint === null) return countPlan
 
+      throw new ClusterError('PRODUCTS_UNREADABLE', `the shop has none of these products: ${stockCount.priceHint}`)
+    })
     return { plan, shopListings }
   }
 
-  const plan = planImport(file.products, shopProducts, {
+  const options = {
     counted: flags.counted,
     startingQuantity: flags.stock,
     removeOthers: flags.replace,
@@ -153,7 +150,8 @@ async function planFile(shop: ShopConnection, file: ProductFile, flags: ImportFl
     archivedProducts: await fetchArchivedProducts(shop),
     fileListings: reuseImportedImages(file.listings, shopListings, shop.status.url),
     shopListings,
-  })
+  }
+  const plan = await planWithGuardedCounts(shop, shopProducts => planImport(file.products, shopProducts, options))
   return { plan, shopListings }
 }
 

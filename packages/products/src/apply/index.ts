@@ -1,4 +1,5 @@
 export { applyImport, countPlannedChanges, type ImportResult } from './apply-import.ts'
+export { runWithConcurrency } from './concurrency.ts'
 export { selectExportedListings } from './exported-listings.ts'
 export { listImageHosts, reuseImportedImages, type SourcedListing } from './image-sources.ts'
 export type { ImageFailure } from './import-images.ts'

@@ -1,4 +1,4 @@
-import type { ApiPath, RouteBody, RouteData } from '@bazaar/contract'
+import type { ApiPath, RouteBody, RouteResponse } from '@bazaar/contract'
 
 export interface ImportRequest {
   method: 'GET' | 'POST' | 'PUT' | 'DELETE'
@@ -14,7 +14,7 @@ interface RouteRequest<Method extends ImportRequest['method'], Path extends stri
   body?: NoInfer<RouteBody<Method, Path>>
 }
 
-export type ImportResponse<Data> = { data: Data } | { error: { code: number; reason?: string; message: string } }
+export type ImportResponse<Body> = Body | { error: { code: number; reason?: string; message: string } }
 
 export type StoredImageResult = { id: string } | { problem: string }
 
@@ -23,7 +23,7 @@ export interface ImportTarget {
   /** Sends a request so that it takes effect at most once. Resolves to any 4xx error, and throws on an outage. */
   send<Method extends ImportRequest['method'], Path extends string>(
     request: RouteRequest<Method, Path>,
-  ): Promise<ImportResponse<RouteData<Method, Path>>>
+  ): Promise<ImportResponse<RouteResponse<Method, Path>>>
   /** Downloads an image into the shop. Resolves to the reason if this image can't be had, and throws on an outage. */
   storeImage(url: string): Promise<StoredImageResult>
   hasImage(id: string): Promise<boolean>

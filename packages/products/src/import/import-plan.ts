@@ -18,8 +18,7 @@ import { type CountedProduct, findDoubtfulSkus, type StockCount } from './stock-
 export interface ImportPlan extends ListingPlan {
   /** The new products and the changed values of existing ones. `PUT /products` takes this list. */
   changes: { name: string; sku?: string; title?: string; price?: number; quantity?: number; perCustomer?: number }[]
-  /** Stock corrections. `counted` is the quantity in the file; `seen` is the shop's figure when the plan was made. */
-  counts: { name: string; counted: number; seen: number }[]
+  counts: PlannedCount[]
   /** The names of the products to deactivate. */
   gone: string[]
   /** How many new SKUs have no quantity in the file. They're sold out, unless there is a `startingQuantity`. */
@@ -30,6 +29,16 @@ export interface ImportPlan extends ListingPlan {
   warnings: string[]
   /** A summary of the plan for the owner, with a line for each kind of change. */
   lines: string[]
+}
+
+export interface PlannedCount {
+  name: string
+  /** The quantity in the file. */
+  counted: number
+  /** The units on hand when the plan was made. */
+  seen: number
+  /** The `corrections` in the product's history at that time. Without it, someone else's count goes unnoticed. */
+  ifCorrections?: number | undefined
 }
 
 interface StockCountPlan extends ImportPlan {

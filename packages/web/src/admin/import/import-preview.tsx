@@ -11,7 +11,7 @@ import { capitalize, formatInteger } from '../state/format.ts'
 import { buildHref } from '../state/router.ts'
 import { hasOnlySampleProducts, remainingSampleProducts } from '../state/sample-products.ts'
 import { baseUrl } from '../state/shop-urls.ts'
-import { sumCorrectionsSince } from '../state/stock-corrections.ts'
+import { findCorrectionsSince } from '../state/stock-corrections.ts'
 import { Button, ButtonLink } from '../ui/button.tsx'
 import { Toggle } from '../ui/fields.tsx'
 import { ErrorAlert } from '../ui/form.tsx'
@@ -57,15 +57,24 @@ export function ImportPreview({ upload }: { upload: Upload }) {
   )
 }
 
-async function wasStockCorrected(counts: ImportPlan['counts'], { catalog, atMs }: LoadedCatalog): Promise<boolean> {
+/** Adds `ifCorrections` to each count. Returns null if someone has corrected the stock since the preview. */
+async function guardCounts(
+  counts: ImportPlan['counts'],
+  { catalog, atMs }: LoadedCatalog,
+): Promise<ImportPlan['counts'] | null> {
   const countedNames = new Set(counts.map(({ name }) => name))
   const counted = catalog.products.filter(({ name }) => countedNames.has(name))
 
+  const totals = new Map<string, number | undefined>()
   let wasCorrected = false
   await requestConcurrently(counted, async ({ name, quantity }) => {
-    if (!wasCorrected && (await sumCorrectionsSince(name, { available: quantity, atMs })) !== 0) wasCorrected = true
+    if (wasCorrected) return
+
+    const { sum, total } = await findCorrectionsSince(name, { available: quantity, atMs })
+    totals.set(name, total)
+    if (sum !== 0) wasCorrected = true
   })
-  return wasCorrected
+  return wasCorrected ? null : counts.map(count => ({ ...count, ifCorrections: totals.get(count.name) }))
 }
 
 function Review({ upload, loaded, reload }: { upload: Upload; loaded: LoadedCatalog; reload: () => Promise<void> }) {
@@ -104,7 +113,8 @@ function Review({ upload, loaded, reload }: { upload: Upload; loaded: LoadedCata
   const productCount = rows.length + counts.filter(({ name }) => !changedNames.has(name)).length
 
   const confirm = async () => {
-    if (await wasStockCorrected(counts, loaded)) {
+    const guardedCounts = await guardCounts(counts, loaded)
+    if (guardedCounts === null) {
       await reload()
       throw new ApiRequestError('CHANGED', t('Someone else changed the stock. Review the import and try again.'))
     }
@@ -113,7 +123,7 @@ function Review({ upload, loaded, reload }: { upload: Upload; loaded: LoadedCata
     void runImport({
       ...choices,
       shouldRemoveSamples: choices.shouldRemoveSamples && file.stockCount === null,
-      plan: { ...plan, counts },
+      plan: { ...plan, counts: guardedCounts },
       shopListings: catalog.listings,
       productCount,
     })

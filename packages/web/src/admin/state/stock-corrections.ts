@@ -81,9 +81,6 @@ export async function findCorrectionsSince(name: string, snapshot: StockSnapshot
   return found
 }
 
-export const sumCorrectionsSince = async (name: string, snapshot: StockSnapshot): Promise<number> =>
-  (await findCorrectionsSince(name, snapshot)).sum
-
 /** Runs `save`, which reads the history and then saves. Repeats it if another correction came between the two. */
 export async function retryIfCorrected(
   save: (isRetry: boolean) => Promise<unknown>,
