@@ -236,6 +236,20 @@ t.test("a new SKU gets a warning if it has the title of one that isn't in the fi
   t.strictSame(getWarnings({ ...vase, name: '42', title: 'Blue Vase' }), [
     `possible duplicates, because a new SKU has the title of one that isn't in the file: "Blue Vase" (new "42", existing "0042")`,
   ])
+  t.strictSame(planImport([{ ...vase, name: '42' }], [vase], { removeOthers: true }).warnings, [])
   t.strictSame(getWarnings(vase, { ...vase, name: '42' }), [])
   t.strictSame(getWarnings({ ...vase, name: '42', title: 'Red vase' }), [])
+})
+
+t.test('an empty draft, delivery, or position cell gets a warning if it resets a value', async t => {
+  const shopListings = [{ ...mug, isDraft: true }]
+  const getWarnings = async (cells: string) =>
+    (await plan(`SKU,Price,Draft,Delivery,Position\nMUG,9,${cells}\n`, { shopListings })).warnings
+
+  t.strictSame(await getWarnings(',,'), [
+    'draft status cleared (goes on sale): "Big mug"',
+    'delivery setting cleared (will be shipped): "Big mug"',
+    'position cleared: "Big mug"',
+  ])
+  t.strictSame(await getWarnings('yes,none,4'), [])
 })

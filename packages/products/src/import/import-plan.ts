@@ -142,7 +142,7 @@ export function planImport(
   const newProducts = isPriceList ? [] : fileProducts.filter(imported => !matches.has(imported))
   const warnings = formatImportNotes([
     ...warnOfClearedFields(listingPlan.listings),
-    ...warnOfDuplicates(newProducts, productsNotInFile),
+    ...warnOfDuplicates(newProducts, removeOthers ? [] : productsNotInFile),
   ])
 
   const lines = [...productLines, ...formatImportNotes(laterNotes), ...warnings.map(text => `warning: ${text}`)]

@@ -25,6 +25,7 @@ export const fieldLabels = {
   category: phrase('category'),
   images: phrase('image URLs'),
   delivery: phrase('delivery'),
+  position: phrase('position'),
   manufacturer: phrase('manufacturer'),
   safety: phrase('safety information'),
   opens: phrase('launch time'),
