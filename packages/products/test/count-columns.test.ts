@@ -27,9 +27,6 @@ t.test("units that Shopify has sold or set aside don't go on sale", async t => {
   t.strictSame(warnings, [
     `the units in "Unavailable", "Committed" can't be sold, so they are subtracted from "On hand"`,
   ])
-
-  const unreadable = await count('SKU,Committed,On hand\nA,some,5\nB,,5')
-  t.strictSame([unreadable.stock, unreadable.errors], [{ B: 5 }, ['row 2: the quantity "some" is not a number']])
 })
 
 t.test('a filled new quantity wins over the current one', async t => {
@@ -131,4 +128,35 @@ t.test('a dash under Committed means none', async t => {
 t.test('whole numbers under an unknown heading are never called only prices', async t => {
   await t.rejects(read('SKU,Actual\nA,2', { allowStockCount: false }), { message: /--counted; otherwise/ })
   t.match((await read('SKU,Actual\nA,2', { savedMappings: [['Actual', 'price']] })).warnings[0], /"Actual=quantity"$/)
+})
+
+t.test("text under Committed gets a warning, and doesn't fail its row", async t => {
+  const { stock, errors, warnings } = await count('SKU,Committed,On hand\nA,n/a,0\nB,-,5')
+  t.strictSame([stock, errors], [{ A: 0, B: 5 }, []])
+  t.strictSame(warnings, ['only whole numbers in "Committed" are subtracted from the stock, and not "n/a"'])
+})
+
+t.test('an inactive row is counted only if it says 0, and no other row has its SKU or title', async t => {
+  t.strictSame((await count('SKU,Qty,Active\nA,0,0\nB,3,1\nC,4,0')).stock, { A: 0, B: 3 })
+  t.strictSame((await count('SKU,Qty,Published\nA,0,no\nA,3,yes\nB,0,no\nC,,no')).stock, { A: 3, B: 0 })
+  t.strictSame((await count('SKU,Name,Qty,Published\nOLD,A,0,no\nNEW,A,3,yes\nB,Cap,0,no')).stock, { A: 3, B: 0 })
+})
+
+t.test('a whole number with decimals may be a count', async t => {
+  await t.rejects(read('SKU,Ist\nA,2.00'), { message: /"Ist=quantity"; otherwise, .*"Ist=price"$/ })
+  await t.rejects(read('SKU,Ist\nA,2.00', { allowStockCount: false }), { message: /--counted; otherwise/ })
+  t.match((await read('SKU,Ist\nA,2.00', { savedMappings: [['Ist', 'price']] })).warnings[0], /"Ist=quantity"$/)
+  for (const price of ['2.50', '$2.00']) await t.rejects(read(`SKU,Ist\nA,${price}`), { message: /^[^=]*"Ist=price"$/ })
+})
+
+t.test("a shelf's number isn't proposed as the price", async t => {
+  t.equal((await read('SKU,Qty,Shelf\nA,2,14')).stockCount?.priceHint, null)
+  t.match((await read('SKU,Qty,Shelf price\nA,2,14')).stockCount?.priceHint, /"Shelf price=price"$/)
+})
+
+t.test('a product list names its usual stock column if another one is read', async t => {
+  const remembered = await read('SKU,Price,Available,Qty\nA,9,1,40', { savedMappings: [['Available', 'quantity']] })
+  t.match(remembered.warnings[0], /^the stock is read from "Available", .* "Qty=quantity"$/)
+  t.match((await read('SKU,Price,Qty,On hand (current),On hand (new)\nA,9,7,4,1')).warnings[0], /"Qty=quantity"$/)
+  t.strictSame((await read('SKU,Price,Qty,Pack count\nA,9,7,6')).warnings, [])
 })

@@ -4,16 +4,14 @@ import { phrase } from '../model/phrase.ts'
 import { quoteValues, type RawProduct } from '../model/validation.ts'
 import { findUnknownColumns, formatColumnHint } from '../table/columns.ts'
 import { normalizeHeader } from '../table/export-formats.ts'
+import { isPlaceHeading } from '../table/long-headings.ts'
 import type { SelectedRow } from '../table/select-rows.ts'
 import type { ProductTable } from '../table/table.ts'
 
 const codeHeadingPattern = /[ck]od|sku|^ref|^art|^n[or]?$|num[bm]?er|^(?:ean|upc|gtin|isbn|plu|mpn)/
 
-/** Under another heading, only values such as `A-17` or `10442` pass for SKUs, and no weights, costs, or remarks. */
+/** If no heading suggests SKUs, the values must look like `A-17` or `10442`, unlike most weights and remarks. */
 const codePattern = /^(?:\p{L}\S*\d\S*|\p{Lu}+[-_]\S+|\d{4,})$/u
-
-/** One product in two places is still one product. */
-const placeHeadingPattern = /location|shelf|^bin|warehouse|lager|regal/
 
 /** If a file without SKUs repeats a name, proposes the unused columns that tell its rows apart. */
 export function findSkuHint(
@@ -29,8 +27,10 @@ export function findSkuHint(
 
   const getName = (column: number) => normalizeHeader(table.headers[column] ?? '')
   const getValues = (column: number) => rows.map(({ row }) => row.getCell(column)).filter(text => text !== '')
+
+  // A column such as `Shelf` also tells rows apart, but a product on two shelves needs only one SKU.
   const distinct = findUnknownColumns(table.headers, table)
-    .filter(column => !placeHeadingPattern.test(getName(column)))
+    .filter(column => !isPlaceHeading(table.headers[column] ?? ''))
     .filter(column => namesakes.every(({ row }) => row.getCell(column) !== ''))
     .filter(column => new Set(getValues(column)).size === getValues(column).length)
 

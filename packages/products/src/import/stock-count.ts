@@ -30,7 +30,7 @@ export function toCountedProduct({ price: _price, perCustomer: _limit, ...counte
 
 const getName = ({ name }: RawProduct): string => (typeof name === 'string' ? toSingleLine(name) : '')
 
-/** A product without a SKU is identified by its title and its handle. */
+/** Finds the SKUs that are in several rows. Rows without a SKU are compared by title and handle. */
 export function findSharedSkus(products: readonly RawProduct[], rows: readonly SelectedRow[]): SharedSku[] {
   const byKey = new Map<string, SharedSku>()
 
@@ -47,8 +47,8 @@ export function findSharedSkus(products: readonly RawProduct[], rows: readonly S
 }
 
 /**
- * Rows that share a SKU may be one product on two shelves, unless the shop has a product for each of them. Returns the
- * SKUs that stay in doubt, by the names of their rows.
+ * Rows that share a SKU may be one product on two shelves, unless the shop has a product for each of them. Maps the
+ * product name of each row to skip to the SKU that it shares.
  */
 export function findDoubtfulSkus(
   sharedSkus: readonly SharedSku[],

@@ -5,12 +5,15 @@ import { quoteValues } from '../model/validation.ts'
 import { findUnknownColumns, formatColumnHint, type HeaderMapping } from './columns.ts'
 import { normalizeHeader } from './export-formats.ts'
 import { isCountedHeading, isLikelyCountHeading, isStockHeading, mapLongHeading } from './long-headings.ts'
-import { findPriceCandidates, holdsMoney } from './missing-columns.ts'
+import { couldBeCounts, findPriceCandidates, holdsMoney } from './missing-columns.ts'
 
 const onHandPattern = /^onhand(?:current|new|noteditable)?$/
 
 /** In Shopify's inventory, the units on hand include those that are sold or set aside. */
 const withheldPattern = /^(?:committed|unavailable)(?:noteditable)?$/
+
+/** What Shopify's inventory has in the row of a location that doesn't carry the product. */
+export const notStockedPattern = /^not stocked$/i
 
 /** Chooses the column with the quantities of a stock count, unless the owner has. Returns the columns it replaced. */
 export function mapCountHeading(
@@ -44,11 +47,11 @@ export interface MappedTable {
   dataRows: readonly string[][]
   mapping: HeaderMapping
   isStockCount: boolean
-  /** The recognized stock columns that one such as `Counted` has replaced. */
+  /** The stock columns that aren't read, because the file also has a column such as `Counted`. */
   replacedColumns: readonly number[]
 }
 
-/** Adds the columns that correct `On hand`. A quantity column that the owner chose is taken as it is. */
+/** If the stock is `On hand`, also maps `On hand (new)` and the units to subtract, unless the owner chose it. */
 export function mapInventoryColumns(table: MappedTable): void {
   const { headers, mapping, isStockCount } = table
   const { columns, overriddenFields, rememberedColumns } = mapping
@@ -62,8 +65,8 @@ export function mapInventoryColumns(table: MappedTable): void {
 
 export function findColumnWarnings(table: MappedTable): string[] {
   const checks = table.isStockCount
-    ? [checkWithheldUnits, checkOtherCounts, checkUnusedPrices]
-    : [checkWithheldUnits, checkRememberedPrice]
+    ? [checkWithheldUnits, checkWithheldText, checkOtherCounts, checkUnusedPrices]
+    : [checkWithheldUnits, checkOtherCounts, checkRememberedPrice]
   return checks.flatMap(check => check(table) ?? [])
 }
 
@@ -82,14 +85,31 @@ function checkWithheldUnits(table: MappedTable): string | null {
   return phrase("{used} is taken as it is, and may include the units in {withheld}, which can't be sold", values)
 }
 
+function checkWithheldText(table: MappedTable): string | null {
+  const meansNone = (text: string) => /^\p{Pd}+$/u.test(text) || notStockedPattern.test(text)
+  const isUnreadable = (text: string) => Number.isNaN(parseWholeNumber(text)) && !meansNone(text)
+  const columns = table.mapping.columns.withheld.filter(column => getValues(table, column).some(isUnreadable))
+  if (columns.length === 0) return null
+
+  const texts = new Set(columns.flatMap(column => getValues(table, column).filter(isUnreadable)))
+  return phrase('only whole numbers in {withheld} are subtracted from the stock, and not {texts}', {
+    withheld: quoteValues(getHeadings(table, columns)),
+    texts: quoteValues([...texts]),
+  })
+}
+
 function checkOtherCounts(table: MappedTable): string | null {
   const { headers, mapping, replacedColumns } = table
-  const { columns, overriddenFields, ignoredColumns } = mapping
+  const { columns, overriddenFields, ignoredColumns, rememberedColumns } = mapping
   if (overriddenFields.has('quantity')) return null
+
+  // In a product list, only an earlier choice or Shopify's pair of `On hand` columns can win over one such as `Qty`.
+  const isRemembered = columns.quantity.some(column => rememberedColumns.includes(column))
+  if (!table.isStockCount && !isRemembered && columns.newQuantity.length === 0) return null
 
   // After the subtraction, `On hand` equals `Available`, so that column needs no warning.
   const isRemainder = (heading: string) => columns.withheld.length > 0 && /^available/i.test(heading)
-  // Version 1.7 advised ignoring `On hand (new)`, and that choice is remembered.
+  // `On hand (new)` is named even if it's marked as not used, because an error in version 1.7 advised that choice.
   const unused = [...findUnknownColumns(headers, mapping), ...filterByHeading(ignoredColumns, headers, /^onhandnew$/)]
   const candidates = unused
     .filter(column => replacedColumns.includes(column) || isLikelyCountHeading(headers[column] ?? ''))
@@ -123,7 +143,7 @@ function checkRememberedPrice(table: MappedTable): string | null {
   const remembered = columns.price.filter(column => rememberedColumns.includes(column))
   const lacksCount = columns.quantity.length === 0
   const headings = getHeadings(table, remembered).filter(
-    heading => isLikelyCountHeading(heading) || (lacksCount && !holdsMoney(heading, table.headers, table.dataRows)),
+    heading => isLikelyCountHeading(heading) || (lacksCount && couldBeCounts(heading, table.headers, table.dataRows)),
   )
   if (headings.length === 0) return null
 

@@ -121,6 +121,9 @@ export const isCountedHeading = (heading: string): boolean => countedPattern.tes
 
 export const isStockHeading = (heading: string): boolean => stockPattern.test(toLetters(heading))
 
+export const isPlaceHeading = (heading: string): boolean =>
+  /location|shelf|aisle|^bin|warehouse|lager|regal/.test(normalizeHeader(heading))
+
 /** Whether a heading suggests a number of units, as `Available` and `New quantity` do. */
 export function isLikelyCountHeading(heading: string): boolean {
   const letters = toLetters(heading)

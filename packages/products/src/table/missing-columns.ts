@@ -1,9 +1,16 @@
-/** Says which column a table lacks. The owner's choice is remembered, so a count is never proposed as the price. */
+/** Says which column a table lacks. A count mustn't be proposed as the price, because the choice is remembered. */
 import { parseAmount } from '../model/amount.ts'
+import { parseWholeNumber } from '../model/cell-values.ts'
 import { fieldLabels, phrase } from '../model/phrase.ts'
 import { quoteValues } from '../model/validation.ts'
 import { formatColumnHint, type HeaderMapping } from './columns.ts'
-import { findStockCandidates, isLikelyCountHeading, isMoneyHeading, pickLikelyHeadings } from './long-headings.ts'
+import {
+  findStockCandidates,
+  isLikelyCountHeading,
+  isMoneyHeading,
+  isPlaceHeading,
+  pickLikelyHeadings,
+} from './long-headings.ts'
 import { splitPriceCell } from './tax-words.ts'
 
 export function describeMissingColumn(
@@ -27,7 +34,7 @@ export function describeMissingColumn(
     return describe('title', advise('title', titles))
   }
 
-  const isMoney = (heading: string) => holdsMoney(heading, headers, dataRows)
+  const isMoney = (heading: string) => !couldBeCounts(heading, headers, dataRows)
   const prices = findPriceCandidates(headers, dataRows, mapping)
   const counts = findStockCandidates(headers, dataRows, mapping).filter(
     heading => isLikelyCountHeading(heading) || !isMoney(heading),
@@ -48,7 +55,7 @@ export function describeMissingColumn(
   return describe('price', phrase('for a stock count, {hint}; otherwise, {fix}', { hint, fix }))
 }
 
-/** The admin needs no option to read a count, so its translations keep only `fix`. */
+/** Only the CLI has `--counted`, so the admin's language files shorten this message to `{fix}`. */
 export function addCountedAdvice(fix: string): string {
   return phrase('for a stock count, use "products import" with --counted; otherwise, {fix}', { fix })
 }
@@ -59,15 +66,23 @@ export function findPriceCandidates(
   dataRows: readonly string[][],
   mapping: HeaderMapping,
 ): string[] {
-  const fitting = getUnusedHeadings(headers, mapping).filter(
-    heading => !isLikelyCountHeading(heading) && couldBePrices(getValues(heading, headers, dataRows)),
-  )
+  const fitting = getUnusedHeadings(headers, mapping)
+    .filter(heading => !isLikelyCountHeading(heading) && couldBePrices(getValues(heading, headers, dataRows)))
+    .filter(heading => !isPlaceHeading(heading) || holdsMoney(heading, headers, dataRows))
   return pickLikelyHeadings('price', fitting)
 }
 
 /** Whether a column clearly has amounts of money: its heading says so, or a value has a currency or cents. */
 export function holdsMoney(heading: string, headers: readonly string[], dataRows: readonly string[][]): boolean {
   return isMoneyHeading(heading) || getValues(heading, headers, dataRows).some(text => /\p{Sc}|[.,]\d\d?\b/u.test(text))
+}
+
+/** `2.00` looks like money, but a spreadsheet may also write a count that way. */
+export function couldBeCounts(heading: string, headers: readonly string[], dataRows: readonly string[][]): boolean {
+  if (!holdsMoney(heading, headers, dataRows)) return true
+
+  const isCount = (text: string) => !/[\p{Sc}\p{L}]/u.test(text) && !Number.isNaN(parseWholeNumber(text))
+  return !isMoneyHeading(heading) && getValues(heading, headers, dataRows).filter(isAmount).every(isCount)
 }
 
 function proposeColumns(field: 'title' | 'price' | 'quantity', candidates: readonly string[]): string {
