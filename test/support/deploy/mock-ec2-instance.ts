@@ -121,7 +121,9 @@ export class MockEc2Instance {
       nspawnOptions: [
         ...diskOptions,
         `--bind-ro=${this.#repository}:/srv/bazaar`,
-        `--bind-ro=${this.#path('meminfo')}:/proc/meminfo`,
+        // For a mount below /proc, systemd-nspawn looks for the source inside the container.
+        `--bind-ro=${this.#path('meminfo')}:/srv/meminfo`,
+        '--bind-ro=/srv/meminfo:/proc/meminfo',
       ],
       cgroup: this.memoryLimit?.prepareCgroup(),
     })
