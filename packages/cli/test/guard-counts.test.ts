@@ -1,19 +1,31 @@
-import { planImport } from '@bazaar/products'
 import t from 'tap'
-import { planWithGuardedCounts } from '../src/products/guard-counts.ts'
+import { guardCounts } from '../src/products/guard-counts.ts'
 
-const toProducts = (stock: Record<string, number>) =>
-  Object.entries(stock).map(([name, quantity]) => ({ name, price: 9, quantity }))
+const earlier = '2026-12-20T09:00:00.000Z'
+const plannedAt = '2026-12-20T10:00:00.000Z'
+const later = '2026-12-20T10:00:05.000Z'
+const planned = { name: 'MUG', counted: 40, seen: 50 }
 
-t.test("a count's stock is read after its corrections, and other products keep their sales", async t => {
-  let stock = { MUG: 50, CAP: 5 }
-  const call = async () => {
-    stock = { MUG: 45, CAP: 4 }
-    return { body: { corrections: 3 } }
+/** Guards the count in a shop that has had 3 corrections. Its history has one change per page. */
+function guard(onShelf: number, history: { at: string; what: string }[]) {
+  const call = async (_method: string, path: string) => {
+    const index = Number(path.split('before=')[1] ?? 0)
+    const next = index + 1 < history.length ? `${index + 1}` : null
+    return { body: { data: [history[index]], next, corrections: 3 } }
   }
-  const shop = { client: { listProducts: () => toProducts(stock) }, requester: { call } }
+  const shop = { client: { listProducts: () => [{ name: 'MUG', onShelf }] }, requester: { call } }
+  return guardCounts(shop as never, [planned], plannedAt)
+}
 
-  const file = toProducts({ MUG: 40, CAP: 5 })
-  const plan = await planWithGuardedCounts(shop as never, products => planImport(file, products, { counted: true }))
-  t.strictSame(plan.counts, [{ name: 'MUG', counted: 40, seen: 45, ifCorrections: 3 }])
+t.test("units that are shipped while the histories are read don't go back on sale", async t => {
+  t.strictSame(await guard(45, [{ at: earlier, what: 'counted' }]), [{ ...planned, ifCorrections: 3 }])
+})
+
+t.test('corrections after the plan are left for the shop to notice', async t => {
+  const history = ['stocked', 'sold', 'counted'].map(what => ({ at: later, what }))
+  t.strictSame(await guard(45, [...history, { at: earlier, what: 'counted' }]), [{ ...planned, ifCorrections: 1 }])
+})
+
+t.test("a shop's fast clock doesn't affect a product whose stock is unchanged", async t => {
+  t.strictSame(await guard(50, [{ at: later, what: 'counted' }]), [{ ...planned, ifCorrections: 3 }])
 })

@@ -1,33 +1,52 @@
-import type { Product, RouteResponse } from '@bazaar/contract'
+import type { ProductHistory } from '@bazaar/contract'
 import type { ImportPlan } from '@bazaar/products'
 import { runWithConcurrency } from '@bazaar/products/apply'
 import type { ShopConnection } from '../shop/shop-connection.ts'
 import { fetchAllProducts } from './catalog.ts'
 import { maxConcurrentCliRequests } from './import-target.ts'
 
-/**
- * Makes a plan whose counts have `ifCorrections`. That number must be read before the stock, or a count between the two
- * reads would be applied twice. A first plan therefore only finds the products to read it for.
- */
-export async function planWithGuardedCounts(
-  shop: ShopConnection,
-  createPlan: (shopProducts: readonly Product[]) => ImportPlan,
-): Promise<ImportPlan> {
-  const products = await fetchAllProducts(shop)
-  const firstPlan = createPlan(products)
-  if (firstPlan.counts.length === 0) return firstPlan
+type Counts = ImportPlan['counts']
 
-  const corrections = new Map<string, number | undefined>()
-  await runWithConcurrency(firstPlan.counts, maxConcurrentCliRequests, async ({ name }) => {
-    const path = `/products/${encodeURIComponent(name)}/history?limit=1` as const
-    const { body } = await shop.requester.call('GET', path)
-    corrections.set(name, (body as RouteResponse<'GET', typeof path>).corrections)
+/**
+ * Adds `ifCorrections` to each count, so that the shop notices someone else's count after `plannedAt`. This can take
+ * many seconds. `seen` must not be updated afterward, or the units shipped in that time would go back on sale.
+ */
+export async function guardCounts(shop: ShopConnection, counts: Counts, plannedAt: string): Promise<Counts> {
+  if (counts.length === 0) return counts
+
+  const totals = new Map<string, number | undefined>()
+  await runWithConcurrency(counts, maxConcurrentCliRequests, async ({ name }) => {
+    totals.set(name, (await fetchHistory(shop, name, '?limit=1')).corrections)
   })
 
-  // The other products matched the file. Reading their stock again would undo what they have sold since.
-  const counted = (await fetchAllProducts(shop)).filter(({ name }) => corrections.has(name))
-  const countedByName = new Map(counted.map(product => [product.name, product]))
-  const plan = createPlan(products.map(product => countedByName.get(product.name) ?? product))
+  // A total may already include a count that the plan lacks. Only that count's time tells, and the shop's clock may
+  // differ from this machine's, so times are compared only for products whose stock has changed.
+  const onHand = new Map((await fetchAllProducts(shop)).map(({ name, onShelf }) => [name, onShelf]))
+  const changed = counts.filter(({ name, seen }) => onHand.get(name) !== seen)
+  await runWithConcurrency(changed, maxConcurrentCliRequests, async ({ name }) => {
+    totals.set(name, await countCorrectionsBefore(shop, name, plannedAt))
+  })
 
-  return { ...plan, counts: plan.counts.map(count => ({ ...count, ifCorrections: corrections.get(count.name) })) }
+  return counts.map(count => ({ ...count, ifCorrections: totals.get(count.name) }))
+}
+
+async function countCorrectionsBefore(shop: ShopConnection, name: string, time: string): Promise<number | undefined> {
+  let page = await fetchHistory(shop, name)
+  let total = page.corrections
+  if (total === undefined) return undefined
+
+  while (true) {
+    for (const { at, what } of page.data) {
+      if (total === 0 || (at ?? '') < time) return total
+      if (what === 'counted' || what === 'stocked') total--
+    }
+
+    if (page.next === null) return total
+    page = await fetchHistory(shop, name, `?before=${page.next}`)
+  }
+}
+
+async function fetchHistory({ requester }: ShopConnection, name: string, query = ''): Promise<ProductHistory> {
+  const { body } = await requester.call('GET', `/products/${encodeURIComponent(name)}/history${query}`)
+  return body as ProductHistory
 }

@@ -22,8 +22,8 @@ import {
 import { CommandLineError, exitCodes, promptUser } from '@bazaar/terminal'
 import { fetchShopTimeZone, type ShopConnection } from '../shop/shop-connection.ts'
 import { fetchShopInfo } from '../shop/shop-summary.ts'
-import { fetchAllListings, fetchArchivedProducts } from './catalog.ts'
-import { planWithGuardedCounts } from './guard-counts.ts'
+import { fetchAllListings, fetchAllProducts, fetchArchivedProducts } from './catalog.ts'
+import { guardCounts } from './guard-counts.ts'
 import { createImportTarget } from './import-target.ts'
 import { loadColumnMappings, parseColumnOptions, readProductFile, saveColumnMappings } from './product-file.ts'
 import { printShortages } from './shortages.ts'
@@ -43,12 +43,16 @@ export interface ImportFlags {
 interface PreparedImport {
   plan: ImportPlan
   shopListings: readonly ShopListing[]
+  /** The time just before the stock was read. */
+  plannedAt: string
 }
 
 /** Shows what a file would change in a running shop, and applies it once the user confirms. */
 export async function runProductImport(shop: ShopConnection, path: string, flags: ImportFlags): Promise<void> {
-  const { plan, shopListings } = await previewImport(shop, path, flags)
+  const { plan, shopListings, plannedAt } = await previewImport(shop, path, flags)
   if (flags['dry-run']) return console.log('dry run: nothing was changed')
+
+  plan.counts = await guardCounts(shop, plan.counts, plannedAt)
 
   const changeCount = countPlannedChanges(plan)
   if (changeCount > 0 && !flags.yes && !(await confirmChanges(plan))) return
@@ -106,7 +110,7 @@ async function previewImport(shop: ShopConnection, path: string, flags: ImportFl
     throw new CommandLineError(`${problem}; use a spreadsheet export for stock counts`)
   }
 
-  const { plan, shopListings } = await planFile(shop, file, flags)
+  const { plan, shopListings, plannedAt } = await planFile(shop, file, flags)
 
   for (const line of [...file.notes, ...plan.lines]) console.log(line)
   if (plan.listings.length > 0) console.log(`product pages: ${formatTruncatedList(plan.listings.map(describeListing))}`)
@@ -124,23 +128,24 @@ async function previewImport(shop: ShopConnection, path: string, flags: ImportFl
   for (const error of file.errors) console.error(`skipped ${error}`)
   if (file.errors.length > 0) process.exitCode = exitCodes.failed
 
-  return { plan, shopListings }
+  return { plan, shopListings, plannedAt }
 }
 
 async function planFile(shop: ShopConnection, file: ProductFile, flags: ImportFlags): Promise<PreparedImport> {
   const shopListings = (file.stockCount ?? file).listings.length === 0 ? [] : await fetchAllListings(shop)
-  const { stockCount } = file
-  if (stockCount !== null) {
-    const plan = await planWithGuardedCounts(shop, shopProducts => {
-      const countPlan = planStockCount(stockCount, shopProducts, shopListings)
-      if (countPlan.matchCount > 0 || stockCount.priceHint === null) return countPlan
+  const plannedAt = new Date().toISOString()
+  const shopProducts = await fetchAllProducts(shop)
+  if (file.stockCount !== null) {
+    const plan = planStockCount(file.stockCount, shopProducts, shopListings)
+    const { priceHint } = file.stockCount
+    if (plan.matchCount === 0 && priceHint !== null) {
+      throw new ClusterError('PRODUCTS_UNREADABLE', `the shop has none of these products: ${priceHint}`)
+    }
 
-      throw new ClusterError('PRODUCTS_UNREADABLE', `the shop has none of these products: ${stockCount.priceHint}`)
-    })
-    return { plan, shopListings }
+    return { plan, shopListings, plannedAt }
   }
 
-  const options = {
+  const plan = planImport(file.products, shopProducts, {
     counted: flags.counted,
     startingQuantity: flags.stock,
     removeOthers: flags.replace,
@@ -150,9 +155,8 @@ async function planFile(shop: ShopConnection, file: ProductFile, flags: ImportFl
     archivedProducts: await fetchArchivedProducts(shop),
     fileListings: reuseImportedImages(file.listings, shopListings, shop.status.url),
     shopListings,
-  }
-  const plan = await planWithGuardedCounts(shop, shopProducts => planImport(file.products, shopProducts, options))
-  return { plan, shopListings }
+  })
+  return { plan, shopListings, plannedAt }
 }
 
 /** Says what the number of changes is made of, since a new product counts both as a SKU and as a product page. */
