@@ -1,9 +1,11 @@
 import { maxOrdersPerPage } from '@bazaar/contract'
-import { quoteValue } from '@bazaar/products'
+import { formatTruncatedList, quoteValue } from '@bazaar/products'
 import type { ShopConnection } from '../shop/shop-connection.ts'
 
 /** Reservations are read first, so that one that is paid in between isn't missed. */
 const openOrderFilters = [{ state: 'held' }, { packed: false }] as const
+
+const maxListedOrders = 50
 
 /** Names the products that a count found too few of, and their open orders. `shortages` has the missing units. */
 export async function printShortages(shop: ShopConnection, shortages: ReadonlyMap<string, number>): Promise<void> {
@@ -18,7 +20,8 @@ export async function printShortages(shop: ShopConnection, shortages: ReadonlyMa
   for (const [name, units] of shortages) {
     const warning = `warning: ${quoteValue(name)} is now sold out, with ${units} too few for open orders`
     const numbers = [...(ordersByProduct?.get(name) ?? [])].sort((a, b) => a - b)
-    console.log(numbers.length === 0 ? warning : `${warning}: ${numbers.map(number => `#${number}`).join(', ')}`)
+    const labels = numbers.map(number => `#${number}`)
+    console.log(labels.length === 0 ? warning : `${warning}: ${formatTruncatedList(labels, maxListedOrders)}`)
   }
   console.log('Count again when more arrive, or if one of those orders is canceled or expires.')
 }
