@@ -63,7 +63,7 @@ export async function saveCount(target: ImportTarget, count: PlannedCount): Prom
   return reject(name, phrase('still for sale, because its stock kept changing; import the file again'))
 }
 
-/** Finds how many corrections a product has by now, and whether one after the first `known` is a differing count. */
+/** Reads the corrections since the product had `known` of them. `wasRecounted` means that a count changed its stock. */
 async function readLaterCorrections(
   target: ImportTarget,
   name: string,

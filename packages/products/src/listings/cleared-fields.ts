@@ -4,7 +4,7 @@ import type { PlannedListing } from '../model/types.ts'
 
 const clearableFields = ['description', 'category', 'isDraft', 'delivery', 'position', ...listingFieldNames] as const
 
-/** The plan for an existing listing has only the fields that change. Finds those that get an empty cell's value. */
+/** Finds the fields that the plan resets to their defaults, whether the cell is empty or says `no`, `ship`, or `0`. */
 export function findClearedFields(planned: PlannedListing): (typeof clearableFields)[number][] {
   if (planned.isNew) return []
 
