@@ -160,3 +160,15 @@ t.test('a product list names its usual stock column if another one is read', asy
   t.match((await read('SKU,Price,Qty,On hand (current),On hand (new)\nA,9,7,4,1')).warnings[0], /"Qty=quantity"$/)
   t.strictSame((await read('SKU,Price,Qty,Pack count\nA,9,7,6')).warnings, [])
 })
+
+t.test("committed units with three decimals aren't read as thousands", async t => {
+  t.strictSame((await count('SKU,Committed,On hand\nA,1.000,5.000\nB,2.000,7.00')).stock, { A: 4, B: 5 })
+  t.strictSame((await count('SKU;Committed;On hand\nA;1,200;5000\nB;n/a;5')).stock, { A: 3800, B: 5 })
+})
+
+t.test("an inactive row with a 0 doesn't fail a count", async t => {
+  for (const row of [',,0,no', 'B,Cap,0,no,old', ',A,0,no', `B,${'x'.repeat(256)},0,no`]) {
+    const { stock, errors } = await count(`SKU,Name,Qty,Published\nA,Mug,3,yes\n${row}`)
+    t.strictSame({ stock, errors }, { stock: { A: 3 }, errors: [] })
+  }
+})
