@@ -1,25 +1,25 @@
-import { BazaarError, type LoggedOrder } from '@bazaar/contract'
+import { isDeepStrictEqual } from 'node:util'
+import { BazaarError } from '@bazaar/contract'
 import { findMissingNames, getOpenReports, planReportTransfers } from '@bazaar/contract/api/missing-items'
 import { hasItemsToShip } from '@bazaar/contract/api/order-status'
-import type { StoreOrders } from './store-orders.ts'
+import type { StoreOrder } from './settlement-types.ts'
+import { type StoreOrders, withPayment } from './store-orders.ts'
 
 /**
  * Removes the items that were reported missing from an unshipped order, without restocking them. Canceling the order
- * then restocks only the rest.
+ * then restocks only the rest. Returns the version of the order to cancel.
  *
  * @throws BazaarError `CHANGED` if this order, or one that takes over its report, has changed since it was read
  */
 export async function removeMissingItems(
-  order: LoggedOrder,
+  order: StoreOrder,
   orders: Pick<StoreOrders, 'listUnshipped' | 'changeIfUnchanged'>,
-): Promise<void> {
-  if (!hasItemsToShip(order)) return
+): Promise<StoreOrder> {
+  if (!hasItemsToShip(order)) return order
 
-  const unshipped: LoggedOrder[] = []
-  for await (const other of orders.listUnshipped()) unshipped.push(other)
-
+  const unshipped = await orders.listUnshipped()
   const missingNames = findMissingNames(order, unshipped)
-  if (missingNames.length === 0) return
+  if (missingNames.length === 0) return order
 
   for (const [target, missing] of planReportTransfers(getOpenReports(order), unshipped)) {
     await orders.changeIfUnchanged(target, { data: { missing } }).catch(error => {
@@ -31,5 +31,11 @@ export async function removeMissingItems(
   const lines = order.lines
     .filter(({ name }) => missingNames.includes(name))
     .map(({ name, quantity }) => ({ name, returned: quantity }))
-  await orders.changeIfUnchanged(order, { lines, restock: false })
+  const reduced = withPayment(await orders.changeIfUnchanged(order, { lines, restock: false })) as StoreOrder
+
+  // The log accepts the removal despite a newer payment, and despite any change if the items are already removed. The
+  // decision to cancel may then be out of date.
+  const fields = ['payment', 'refunded', 'packed'] as const
+  if (fields.every(field => isDeepStrictEqual(reduced[field], order[field]))) return reduced
+  throw new BazaarError('CHANGED', `order ${order.number} has changed`)
 }

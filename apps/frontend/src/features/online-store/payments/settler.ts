@@ -194,11 +194,12 @@ export class Settler {
   }
 
   async #applyUpdate(settlement: Settlement, update: PaymentUpdate, by: string | undefined): Promise<boolean> {
+    // Without its missing items, the order looks ready to ship. So it's canceled next, with no read that could fail.
+    if (update.change?.state === 'cancelled') {
+      settlement.order = await removeMissingItems(settlement.order, this.#deps.orders)
+    }
+
     const { order } = settlement
-
-    // If this removes an item, the update below conflicts with that change, and the settlement starts over.
-    if (update.change?.state === 'cancelled') await removeMissingItems(order, this.#deps.orders)
-
     try {
       settlement.order = await this.#deps.orders.updatePayment(order, update, by)
     } catch (error) {

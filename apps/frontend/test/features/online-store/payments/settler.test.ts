@@ -83,8 +83,8 @@ async function setUpLegacyCart({ hasExpired = false } = {}) {
   return cart
 }
 
-async function setUpSale() {
-  const cart = await setUpCart()
+async function setUpSale(maxFormat?: number) {
+  const cart = await setUpCart(maxFormat)
   cart.stripe.session.status = 'paid'
   await cart.settle()
   cart.requests.length = 0
@@ -316,4 +316,34 @@ t.test("an order from the Register or the API isn't taken for one of the online 
   await shop.run({ type: 'product', name: 'Cap', price: 10, quantity: 1 })
   await shop.run({ type: 'order', lines: [{ name: 'Cap', quantity: 1 }] })
   t.strictSame([(await shop.orders.find(1))?.number, await shop.orders.find(2)], [1, null])
+})
+
+/** The mug is reported missing, and the shop has yet to see that the order was refunded in Stripe's Dashboard. */
+async function setUpMissingMug(maxFormat?: number) {
+  const sale = await setUpSale(maxFormat)
+  await sale.shop.run({ type: 'change', number: 1, change: { data: { missing: 'Mug' } } })
+  sale.stripe.refunds.push({ status: 'succeeded', amount: 1000, attemptId: null })
+  return sale
+}
+
+t.test('a refunded order loses its missing item and is canceled with one read from Stripe', async t => {
+  for (const format of [9, legacyFormat]) {
+    const { shop, settle, requests, read } = await setUpMissingMug(format)
+    shop.formatLimit.maxVersion = 9
+    t.strictSame([await settle(), requests], ['cancelled, paid', ['read']])
+    t.hasStrict(await read(), { refunded: 10, lines: [{ returned: 1 }] })
+  }
+})
+
+t.test("removing a missing item doesn't hide someone else's update of the payment", async t => {
+  const { gateway, settle, edit, read } = await setUpMissingMug()
+  const { readPayment } = gateway
+  gateway.readPayment = async (id, isUrgent) => {
+    gateway.readPayment = readPayment
+    await edit({ deadline: 1 })
+    return readPayment(id, isUrgent)
+  }
+
+  t.equal(await settle(), 'cancelled, paid')
+  t.equal((await read()).payment.deadline, 1)
 })
