@@ -40,9 +40,10 @@ t.test("the time in which no server can be reached doesn't count as one server's
   t.equal(undecided.mustKeepWaiting(new Map([['old', timeout]])), true)
 })
 
-t.test("a pooler's error counts as its database's silence, unless the pooler is full", async t => {
+t.test("a pooler's error counts as silence only if it can't reach its database", async t => {
   const createError = message => Object.assign(new pg.DatabaseError(message, 0, 'error'), { code: '08P01' })
   const waits = startWaiting()
+  t.equal(waits(30, { old: createError('query_wait_timeout') }), true)
   t.equal(waits(60, { old: createError('no more connections allowed (max_client_conn)') }), true)
   t.equal(waits(69, { old: createError('server login has been failing') }), true)
   t.equal(waits(70, { old: createError('server login has been failing') }), false)

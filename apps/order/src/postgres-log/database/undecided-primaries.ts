@@ -53,10 +53,7 @@ export class UndecidedPrimaries {
   }
 }
 
-/**
- * PgBouncer keeps answering after its database has stopped, so its own errors, which all have the code 08P01, count as
- * silence. The exception is that it has too many clients, since a leader may be one of them.
- */
+/** PgBouncer keeps answering after its database has stopped, so these errors of its own count as silence. */
 function isPoolerWithoutServer({ code, message }: pg.DatabaseError): boolean {
-  return code === '08P01' && !message.includes('no more connections allowed')
+  return code === '08P01' && /cannot connect to server|server login has been failing|server down/.test(message)
 }
