@@ -136,6 +136,13 @@ t.test("text under Committed gets a warning, and doesn't fail its row", async t 
   t.strictSame(warnings, ['only whole numbers in "Committed" are subtracted from the stock, and not "n/a"'])
 })
 
+t.test("committed units that can't be read don't go back on sale", async t => {
+  const { stock, errors } = await count('SKU,Committed,On hand\nA,2 pcs,5\nB,0 pcs,5\nC,2 pcs,0')
+  t.strictSame(stock, { B: 5, C: 0 })
+  t.strictSame(errors, ['row 2: the quantity "2 pcs" is not a number'])
+  t.strictSame((await count('SKU,Committed,On hand\nA,1.5,5\nB,n/a,4')).stock, { B: 4 })
+})
+
 t.test('an inactive row is counted only if it says 0, and no other row has its SKU or title', async t => {
   t.strictSame((await count('SKU,Qty,Active\nA,0,0\nB,3,1\nC,4,0')).stock, { A: 0, B: 3 })
   t.strictSame((await count('SKU,Qty,Published\nA,0,no\nA,3,yes\nB,0,no\nC,,no')).stock, { A: 3, B: 0 })
