@@ -75,6 +75,11 @@ t.test('the npm package installs and runs in a new project', { skip }, async t =
   }
   assertDocLinksResolve(t)
 
+  const contractTypes = readFileSync(join(installedPackage, 'packages/client/bundle/types/contract.d.cts'), 'utf8')
+  t.strictSame(contractTypes.match(/constructor\(reason: .*/g), [
+    'constructor(reason: ErrorReason, message: string, leader?: string | null, details?: ErrorDetails);',
+  ])
+
   const example = /```js\n(.*?)```/s.exec(readFileSync(join(repoRoot, 'docs/developers/client.md'), 'utf8'))?.[1] ?? ''
   await t.test('the documented example and a CommonJS program compile in a strict project', () =>
     compile({ 'program.ts': example, 'required.cts': commonJsProgram }),

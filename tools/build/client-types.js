@@ -63,7 +63,7 @@ for (const name of contractNames) {
   contract += text
 }
 
-writeModule('contract', contract)
+writeModule('contract', stripInternals(contract))
 
 // An ES module can use CommonJS declarations, so one copy serves both `import` and `require`.
 writeFileSync(join(typesDirectory, 'public.d.ts'), "export * from './public.cjs'\n")
@@ -88,7 +88,7 @@ function writeModule(module, text) {
 }
 
 /**
- * Removes the members that only the shop's own code uses, because their types need a library.
+ * Removes the members that only the shop's own code uses. They aren't public, and some need a library's types.
  *
  * @param {string} text
  */
