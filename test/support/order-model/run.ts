@@ -33,7 +33,7 @@ interface RunOptions {
   database?: Database
 }
 
-/** Most steps take at least 30 ms, because they read the stock back, and the catalog gets the log only that often. */
+/** Enough to reach every error. That's too slow for the quick tier, because most steps wait 30 ms for the catalog. */
 const fullStepCount = 600
 const stepsPerMoment = 50
 const maxExpiriesAtOnce = 8

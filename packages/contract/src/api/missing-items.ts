@@ -26,12 +26,12 @@ export function planReportTransfers<Order extends StatusOrder>(
   const transfers = new Map<Order, string>()
 
   for (const name of names) {
-    // An order that already has the report doesn't count, because someone may be canceling it at the same time.
+    // The report moves even if a second order has it too, because someone may be canceling that one as well.
     const candidates = orders.filter(
       order => hasItemsToShip(order) && hasProduct(order, name) && !getReportedMissing(order).includes(name),
     )
 
-    // An order on hold shows no alert, and one that is being packed may ship at any moment.
+    // The last choice is an order on hold, which shows no alert, or one that is being packed and may ship soon.
     const target = candidates.findLast(order => getHoldReason(order) === null && !order.data?.packer) ?? candidates[0]
     if (target === undefined) continue
 

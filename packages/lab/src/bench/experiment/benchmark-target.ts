@@ -67,7 +67,7 @@ function explainError(error: Error): string {
   return error.message.includes('SSL routines') ? "the server doesn't support TLS" : error.message
 }
 
-/** Without a token, the shop itself refuses in these cases. */
+/** A token could add stock where that is unsafe. Without one, the shop refuses the return itself. */
 async function findTokenObstacle(client: CheckoutClient): Promise<string | null> {
   if (await client.hasOnlineStore()) return 'it has an online store, whose customers could buy the extra stock'
 
@@ -75,7 +75,7 @@ async function findTokenObstacle(client: CheckoutClient): Promise<string | null>
   return (await client.hasOrdersPermission()) ? null : 'BAZAAR_TOKEN lacks the orders permission'
 }
 
-/** A limited product can be returned without a customer, but not ordered. */
+/** Ordering a limited product needs a customer, and the benchmark has none. It could add stock, but not buy it back. */
 function findLimitObstacle(products: readonly Product[]): string | null {
   const limited = products.find(({ perCustomer }) => perCustomer !== undefined)
   if (limited === undefined) return null
