@@ -141,6 +141,10 @@ t.test("an order's past isn't mailed after an upgrade or a rebuild, except an un
   t.strictSame(await follow([{ change: undefined }, withPayment({ refunded: 10 })]), [], 'a rebuilt order')
   t.strictSame(await follow([reserve, pay, legacyRefund], 3, openOutbox(), true), [])
 
+  const changedFirst: Step[] = [{ change: undefined }, {}, withPayment({ refunded: 10 })]
+  const rebuilt = changedFirst.map(step => ({ ...step, key: 'store rebuilt cs_1' }))
+  t.strictSame(await follow(rebuilt), [], 'a rebuilt order that changes before it learns of its refunds')
+
   const inCash: Step = { refunded: 4, payment: { ...past, refundedOutside: 4 } }
   const throughStripe: Step = { refunded: 14, payment: { ...inCash.payment, refunded: 10 } }
   t.strictSame(await follow([reserve, pay, inCash, throughStripe], 3), ['refunded 10'], "cash isn't one of Stripe's")

@@ -8,6 +8,7 @@ import {
   sumStripeRefunds,
 } from '@bazaar/contract'
 import { isPickup } from '@bazaar/contract/api/order-status'
+import { rebuiltKeyPrefix } from '@bazaar/contract/log/original-numbers'
 import type { StoreOrder } from '../../payments/settlement-types.ts'
 import type { EmailedOrder } from './emailed-order.ts'
 import type { OutboxEmail } from './outbox.ts'
@@ -61,9 +62,10 @@ export function findNewEmails({ entry, order, previous }: StoreOrderChange): Out
     emails.push(queue('withdrawal', withdrawalCount === 1 ? 'withdrawal' : `withdrawal-${withdrawalCount}`))
   }
 
-  // Older releases kept the sum only in the order. A rebuilt order learns of its old refunds in its second entry.
+  // Older releases kept the sum only in the order. A rebuilt order's first sum is what the lost shop had refunded.
   const { refunded: total = 0, failedRefundCount = 0 } = payment
-  const totalBefore = before.refunded ?? (previous.before === undefined ? total : sumStripeRefunds(previous))
+  const isRebuilt = previous.before === undefined || order.key?.startsWith(rebuiltKeyPrefix)
+  const totalBefore = before.refunded ?? (isRebuilt ? total : sumStripeRefunds(previous))
   if (total > totalBefore) {
     // A refund can still fail after it has succeeded, and its replacement then reaches the same total.
     const id = `refunded-${total}-${failedRefundCount}`
