@@ -140,7 +140,7 @@ t.test("committed units that can't be read don't go back on sale", async t => {
   const { stock, errors } = await count('SKU,Committed,On hand\nA,2 pcs,5\nB,0 pcs,5\nC,2 pcs,0')
   t.strictSame(stock, { B: 5, C: 0 })
   t.strictSame(errors, ['row 2: the quantity "2 pcs" is not a number'])
-  t.strictSame((await count('SKU,Committed,On hand\nA,1.5,5\nB,n/a,4')).stock, { B: 4 })
+  t.strictSame((await count('SKU,Committed,On hand\nA,1.5,5\nB,n/a,4\nC,2026-12-01,3')).stock, { B: 4, C: 3 })
 })
 
 t.test('an inactive row is counted only if it says 0, and no other row has its SKU or title', async t => {
@@ -170,7 +170,10 @@ t.test('a product list names its usual stock column if another one is read', asy
 
 t.test("committed units with three decimals aren't read as thousands", async t => {
   t.strictSame((await count('SKU,Committed,On hand\nA,1.000,5.000\nB,2.000,7.00')).stock, { A: 4, B: 5 })
-  t.strictSame((await count('SKU;Committed;On hand\nA;1,200;5000\nB;n/a;5')).stock, { A: 3800, B: 5 })
+
+  const { stock, errors } = await count('SKU,Committed,On hand\nA,1.000,5\nB,1,5')
+  t.strictSame(stock, { B: 4 })
+  t.match(errors.join(), /^row 2: .*"1\.000"/)
 })
 
 t.test("an inactive row with a 0 doesn't fail a count", async t => {
