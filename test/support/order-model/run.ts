@@ -33,7 +33,7 @@ interface RunOptions {
   database?: Database
 }
 
-/** Enough to reach every error. That's too slow for the quick tier, because most steps wait 30 ms for the catalog. */
+/** This many steps reach every error. The quick tier runs fewer, because most steps wait 30 ms for the catalog. */
 const fullStepCount = 600
 const stepsPerMoment = 50
 const maxExpiriesAtOnce = 8

@@ -63,7 +63,7 @@ export async function saveCount(target: ImportTarget, count: PlannedCount): Prom
   return reject(name, phrase('still for sale, because its stock kept changing; import the file again'))
 }
 
-/** Reads the corrections since the product had `known` of them. `wasRecounted` means that a count changed its stock. */
+/** Reads the corrections after the first `known`. `wasRecounted` means that a count changed its stock. */
 async function readLaterCorrections(
   target: ImportTarget,
   name: string,

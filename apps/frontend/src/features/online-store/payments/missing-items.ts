@@ -33,8 +33,7 @@ export async function removeMissingItems(
     .map(({ name, quantity }) => ({ name, returned: quantity }))
   const reduced = withPayment(await orders.changeIfUnchanged(order, { lines, restock: false })) as StoreOrder
 
-  // The log accepts the removal despite a newer payment, and despite any change if the items are already removed. The
-  // decision to cancel may then be out of date.
+  // The log doesn't always reject the removal if the order has changed, so check that it should still be canceled.
   const fields = ['payment', 'refunded', 'packed'] as const
   if (fields.every(field => isDeepStrictEqual(reduced[field], order[field]))) return reduced
   throw new BazaarError('CHANGED', `order ${order.number} has changed`)
