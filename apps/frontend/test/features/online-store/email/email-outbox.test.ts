@@ -145,6 +145,10 @@ t.test("an order's past isn't mailed after an upgrade or a rebuild, except an un
   const rebuilt = changedFirst.map(step => ({ ...step, key: 'store rebuilt cs_1' }))
   t.strictSame(await follow(rebuilt), [], 'a rebuilt order that changes before it learns of its refunds')
 
+  const debit: Step[] = [{ state: 'held', payment: { status: 'processing' } }, { change: { state: 'placed' } }]
+  const paidLater = [...debit, withPayment({ refunded: 10 })].map(step => ({ ...step, key: 'store rebuilt cs_1' }))
+  t.strictSame(await follow(paidLater, 2), ['refunded 10'], 'a debit that is paid and refunded after the rebuild')
+
   const inCash: Step = { refunded: 4, payment: { ...past, refundedOutside: 4 } }
   const throughStripe: Step = { refunded: 14, payment: { ...inCash.payment, refunded: 10 } }
   t.strictSame(await follow([reserve, pay, inCash, throughStripe], 3), ['refunded 10'], "cash isn't one of Stripe's")

@@ -62,10 +62,11 @@ export function findNewEmails({ entry, order, previous }: StoreOrderChange): Out
     emails.push(queue('withdrawal', withdrawalCount === 1 ? 'withdrawal' : `withdrawal-${withdrawalCount}`))
   }
 
-  // Older releases kept the sum only in the order. A rebuilt order's first sum is what the lost shop had refunded.
+  // `payment.refunded` is missing in orders from older releases, and in newly rebuilt ones. If an order was rebuilt as
+  // paid, the lost shop has already mailed its refunds.
   const { refunded: total = 0, failedRefundCount = 0 } = payment
-  const isRebuilt = previous.before === undefined || order.key?.startsWith(rebuiltKeyPrefix)
-  const totalBefore = before.refunded ?? (isRebuilt ? total : sumStripeRefunds(previous))
+  const wasMailed = previous.before === undefined || (order.key?.startsWith(rebuiltKeyPrefix) && !isSaleEvent(previous))
+  const totalBefore = before.refunded ?? (wasMailed ? total : sumStripeRefunds(previous))
   if (total > totalBefore) {
     // A refund can still fail after it has succeeded, and its replacement then reaches the same total.
     const id = `refunded-${total}-${failedRefundCount}`
