@@ -141,6 +141,7 @@ t.test("committed units that can't be read don't go back on sale", async t => {
   t.strictSame(stock, { B: 5, C: 0 })
   t.strictSame(errors, ['row 2: the quantity "2 pcs" is not a number'])
   t.strictSame((await count('SKU,Committed,On hand\nA,1.5,5\nB,n/a,4\nC,2026-12-01,3')).stock, { B: 4, C: 3 })
+  t.strictSame((await count('SKU,Committed,On hand\nA,2 (#1001),5\nB,x2,5\nC,1,5')).stock, { C: 4 })
 })
 
 t.test('an inactive row is counted only if it says 0, and no other row has its SKU or title', async t => {
