@@ -19,8 +19,8 @@ export async function guardCounts(shop: ShopConnection, counts: Counts, plannedA
     totals.set(name, (await fetchHistory(shop, name, '?limit=1')).corrections)
   })
 
-  // Someone may have counted since the plan was made, so leave later corrections out of the total. The shop's clock may
-  // differ from this machine's, so do that only for products whose stock has changed.
+  // Someone may have counted since the plan was made, so leave later corrections out of the total. That compares the
+  // shop's clock with this machine's, so do it only for products whose stock has changed.
   const onHand = new Map((await fetchAllProducts(shop)).map(({ name, onShelf }) => [name, onShelf]))
   const changed = counts.filter(({ name, seen }) => onHand.get(name) !== seen)
   await runWithConcurrency(changed, maxConcurrentCliRequests, async ({ name }) => {

@@ -67,7 +67,7 @@ function explainError(error: Error): string {
   return error.message.includes('SSL routines') ? "the server doesn't support TLS" : error.message
 }
 
-/** A token could add stock where that is unsafe. Without one, the shop itself refuses to add it. */
+/** With a token, the benchmark can add stock to any shop, which isn't always safe. */
 async function findTokenObstacle(client: CheckoutClient): Promise<string | null> {
   if (await client.hasOnlineStore()) return 'it has an online store, whose customers could buy the extra stock'
 

@@ -33,7 +33,7 @@ export async function removeMissingItems(
     .map(({ name, quantity }) => ({ name, returned: quantity }))
   const reduced = withPayment(await orders.changeIfUnchanged(order, { lines, restock: false })) as StoreOrder
 
-  // The log doesn't always reject the removal if the order has changed, so check that it should still be canceled.
+  // The removal can succeed even if the order was just refunded or shipped, so the decision to cancel may be outdated.
   const fields = ['payment', 'refunded', 'packed'] as const
   if (fields.every(field => isDeepStrictEqual(reduced[field], order[field]))) return reduced
   throw new BazaarError('CHANGED', `order ${order.number} has changed`)
