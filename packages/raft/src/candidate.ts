@@ -90,7 +90,7 @@ export class Candidate implements RoleHandler {
     this.#isPreVote = false
     this.#member.advanceTerm(this.#member.term + 1)
     this.#member.voteFor(this.#member.id)
-    this.#member.timer.reset()
+    this.#member.timer.resetForElection()
 
     // After a leader disconnects, several members may stand for election at once and split the vote. To recover from a
     // split quickly, this election times out after about a tenth of the usual time.

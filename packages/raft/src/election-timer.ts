@@ -43,9 +43,17 @@ export class ElectionTimer {
   }
 
   /** Restarts the countdown with a random length, so that members rarely start elections at the same time. */
-  reset(): void {
-    const { jitterTicks, random } = this.#options
+  reset(jitterTicks = this.#options.jitterTicks): void {
+    const { random } = this.#options
     this.remainingTicks = this.timeoutTicks + this.#preferenceTicks + Math.floor(random() * (jitterTicks + 1))
+  }
+
+  /**
+   * Restarts the countdown for this member's own election. If timers fire later than the usual jitter, two candidates
+   * wake each other and split the vote, term after term. So after a failed term, the jitter is up to a whole timeout.
+   */
+  resetForElection(): void {
+    this.reset(this.#failedTerms > 0 ? this.timeoutTicks : this.#options.jitterTicks)
   }
 
   /** Returns true if the timer has expired. */
