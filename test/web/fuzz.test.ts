@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { startCluster } from '@bazaar/cluster'
 import type { OrderDetails, OrderHistoryEntry, ProductChange } from '@bazaar/contract'
-import type { Page } from 'playwright-core'
+import type { Locator, Page } from 'playwright-core'
 import t, { type Test } from 'tap'
 import { browserErrors, launchBrowser, openPage } from '../support/browser.ts'
 import { isSoak } from '../support/soak.ts'
@@ -38,8 +38,8 @@ type ResponseBody<T> = { data: T; next?: string | number | null }
 interface StaffMember {
   name: string
   page: Page
-  /** The orders that Undo may apply to. */
-  recentlyShipped: number[]
+  /** The clicks that Undo may stand for. */
+  undoClicks: Click[]
 }
 
 /** A click on an order's button, with the status that the admin showed at that moment. */
@@ -67,6 +67,14 @@ const buttons: Readonly<Record<string, { change: string; statuses: readonly stri
   'Ship without tracking': { change: 'packed', statuses: ['To ship'] },
   'Mark as not shipped': { change: 'unpacked', statuses: ['Shipped'] },
   'Record refund': { change: 'refunded', statuses: ['Canceled'] },
+  'Mark as settled': { change: 'settled', statuses: ['Canceled'] },
+  'Mark as not settled': { change: 'unsettled', statuses: ['Canceled'] },
+}
+
+/** For each change that offers Undo, the click that has the same effect as Undo. */
+const oppositeClicks: Readonly<Record<string, Pick<Click, 'shownStatus' | 'label'>>> = {
+  packed: { shownStatus: 'Shipped', label: 'Mark as not shipped' },
+  settled: { shownStatus: 'Canceled', label: 'Mark as not settled' },
 }
 
 /** The badges of a canceled order that was paid. The history doesn't tell them from `Canceled`. */
@@ -76,9 +84,11 @@ const statusLabels = { held: 'Unpaid', placed: 'To ship', cancelled: 'Canceled',
 const getStatusLabel = (state: OrderDetails['state'], isPacked = false) =>
   isPacked && state === 'placed' ? 'Shipped' : statusLabels[state]
 
-function getBadge({ state, packed, paidAt, refunded }: OrderDetails): string {
+function getBadge({ state, packed, paidAt, refunded, waived }: OrderDetails): string {
   if (state !== 'cancelled' || !paidAt) return getStatusLabel(state, packed)
-  return refunded ? 'Refunded' : 'Refund due'
+  if (refunded) return 'Refunded'
+
+  return waived ? 'Canceled' : 'Refund due'
 }
 
 let endsAtMs = 0
@@ -130,7 +140,7 @@ async function signIn(name: string): Promise<StaffMember> {
   const created = await callApi<{ token: string }>('POST', '/tokens', { name, may: ['orders', 'stock'] })
   const page = await openPage(t, browser, `${cluster.url}/#token=${created?.token}`)
 
-  return { name, page, recentlyShipped: [] }
+  return { name, page, undoClicks: [] }
 }
 
 async function actRandomly(member: StaffMember): Promise<void> {
@@ -152,10 +162,7 @@ async function shipOrUndo(member: StaffMember): Promise<void> {
 
   const undoButton = page.getByRole('button', { name: 'Undo' })
   if (randomInt(3) === 0 && (await undoButton.isVisible())) {
-    for (const number of member.recentlyShipped) {
-      clicks.push({ by, number, shownStatus: 'Shipped', label: 'Mark as not shipped' })
-    }
-
+    clicks.push(...member.undoClicks)
     await undoButton.click(actionTimeout)
     return
   }
@@ -171,14 +178,19 @@ async function shipOrUndo(member: StaffMember): Promise<void> {
     button?.click()
     return selected.map(checkbox => Number(checkbox.ariaLabel.split('#')[1]))
   })()`)
-  for (const number of shipped) clicks.push({ by, number, shownStatus: 'To ship', label: 'Mark as shipped' })
+  for (const number of shipped) recordClick(member, { by, number, shownStatus: 'To ship', label: 'Mark as shipped' })
 
   // Each tab asks once.
   const confirmation = page.getByRole('button', { name: 'Ship without tracking' })
   if (await confirmation.isVisible()) await confirmation.click(actionTimeout)
+}
 
-  // While these orders are being marked, Undo still applies to the previous ones.
-  member.recentlyShipped = [...member.recentlyShipped, ...shipped].slice(-10)
+function recordClick(member: StaffMember, click: Click): void {
+  clicks.push(click)
+
+  // While this change is being saved, Undo still applies to the previous ones.
+  const opposite = oppositeClicks[buttons[click.label]?.change ?? '']
+  if (opposite !== undefined) member.undoClicks = [...member.undoClicks, { ...click, ...opposite }].slice(-10)
 }
 
 async function editStock({ name, page }: StaffMember): Promise<void> {
@@ -210,7 +222,8 @@ async function editPrice({ name, page }: StaffMember): Promise<void> {
   await field.press('Tab')
 }
 
-async function clickOrderButtons({ name, page }: StaffMember): Promise<void> {
+async function clickOrderButtons(member: StaffMember): Promise<void> {
+  const { name, page } = member
   await openView(page, 'Orders')
   await page.getByRole('searchbox').fill(pick(['', '', 'thing 3', 'today', `R-${randomInt(50)}`]))
   await sleep(randomInt(500))
@@ -241,7 +254,7 @@ async function clickOrderButtons({ name, page }: StaffMember): Promise<void> {
     if (click === null) continue
 
     const shownStatus = refundStatuses.includes(click.shownStatus) ? 'Canceled' : click.shownStatus
-    clicks.push({ ...click, by: name, shownStatus })
+    recordClick(member, { ...click, by: name, shownStatus })
   }
 }
 
@@ -282,7 +295,7 @@ async function findUnintendedChanges(number: number): Promise<string[]> {
     const status = getStatusLabel(state, kind === 'packed')
 
     // Shipping an order that someone else has already shipped succeeds, but changes nothing.
-    const hasEffect = status !== previousStatus || kind === 'refunded'
+    const hasEffect = status !== previousStatus || ['refunded', 'settled', 'unsettled'].includes(kind)
     if (hasEffect && change !== undefined && by !== undefined && !takeClick(by, number, kind, previousStatus)) {
       unintended.push(`order ${number}, ${previousStatus}: ${by} ${JSON.stringify(change)}`)
     }
@@ -295,6 +308,7 @@ async function findUnintendedChanges(number: number): Promise<string[]> {
 
 function getChangeKind({ state, change }: OrderHistoryEntry): string {
   if (change?.refunded !== undefined) return 'refunded'
+  if (change?.waived !== undefined) return change.waived > 0 ? 'settled' : 'unsettled'
   if (change?.packed === undefined) return state
 
   return change.packed ? 'packed' : 'unpacked'
@@ -344,8 +358,7 @@ async function assertOrdersMatch(t: Test, { name, page }: StaffMember): Promise<
 
   const isMatch = async () => {
     // New orders stay hidden behind a button until it's clicked.
-    const newOrdersButton = page.getByRole('button', { name: /^Show \d+ new orders?$/ })
-    if (await newOrdersButton.isVisible()) await newOrdersButton.click()
+    await clickIfPresent(page.getByRole('button', { name: /^Show \d+ new orders?$/ }))
 
     return JSON.stringify(await readShownRows()) === JSON.stringify(await fetchExpectedRows())
   }
@@ -366,7 +379,7 @@ async function waitForProductsToMatch({ name, page }: StaffMember): Promise<void
   for (const product of products) {
     await waitFor(`${name} to see the price and stock of ${product.name}`, async () => {
       // Resolve edit conflicts in favor of the shop's values.
-      while (await keepButton.isVisible()) await keepButton.click()
+      while (await keepButton.isVisible()) await clickIfPresent(keepButton)
 
       const listed = await callApi<{ name: string; price: number; onShelf: number }[]>('GET', '/products')
       const expected = listed?.find(({ name }) => name === product.name)
@@ -376,6 +389,11 @@ async function waitForProductsToMatch({ name, page }: StaffMember): Promise<void
       return price === expected?.price && onHand === expected.onShelf
     })
   }
+}
+
+/** Finds and clicks a button in one step, because it may go away on its own in between. */
+function clickIfPresent(button: Locator): Promise<void> {
+  return button.evaluateAll(([element]) => element?.click())
 }
 
 async function callApi<T>(method: string, path: string, body?: object): Promise<T | null> {
