@@ -55,8 +55,23 @@ async function transferReports(order: OrderDetails, { lines }: OrderChange): Pro
   if (names.length === 0) return
 
   await loadOrdersToShip()
-  for (const [target, missing] of planReportTransfers(names, ordersToShip.peek())) {
-    // The other order's `data` may be full, which must not keep this order from being changed.
+  await copyReports(names, ordersToShip.peek())
+}
+
+/** Before products are removed from many orders at once, passes their reports on to an order that keeps waiting. */
+export async function transferReportsFrom(numbers: ReadonlySet<number>, skus: readonly string[]): Promise<void> {
+  await loadOrdersToShip()
+  const orders = ordersToShip.peek()
+  const reported = orders.filter(({ number }) => numbers.has(number)).flatMap(getOpenReports)
+  const names = skus.filter(sku => reported.includes(sku))
+  const others = orders.filter(({ number }) => !numbers.has(number))
+
+  await copyReports(names, others)
+}
+
+async function copyReports(names: readonly string[], candidates: readonly OrderDetails[]): Promise<void> {
+  for (const [target, missing] of planReportTransfers(names, candidates)) {
+    // The other order's `data` may be full, which must not keep the reporting order from being changed.
     const error = await catchApiError(() => updateOrderIfUnchanged(target, { data: { missing } }))
     if (error !== null && error.reason !== 'INVALID') throw error
   }
