@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import { get } from 'node:http'
 import { resolve } from 'node:path'
-import { pathExists, socketPath } from '@bazaar/data-directory'
+import { hasListener, pathExists, socketPath } from '@bazaar/data-directory'
 import { type ActionRunner, actionTimeoutMs, type ClusterControl, createClusterControl } from './control.ts'
 import { controlSocketName, listReplicaDirectories, nodeControlSocketName, nodeFilePath } from './data-directory.ts'
 import { ClusterError, type ControlError } from './errors.ts'
@@ -83,6 +83,18 @@ function adviseOnMissingShop(dataDir: string): string {
     : "there's no shop data there, so pass your shop's directory with --data"
 }
 
+/** The systemd units of a deployed shop run its processes without a supervisor. */
+async function assertNoReplicaRuns(dataDir: string): Promise<void> {
+  if (!pathExists(dataDir)) return
+
+  for (const name of listReplicaDirectories(dataDir)) {
+    if (!(await hasListener(socketPath(dataDir, name)))) continue
+
+    const problem = `${name} is running in ${dataDir} without a supervisor, which this command needs`
+    throw new ClusterError('NOT_RUNNING', `${problem}; for a deployed shop, use the admin, the API, or systemctl`)
+  }
+}
+
 async function callSupervisor(
   dataDir: string,
   socketName: string,
@@ -90,8 +102,9 @@ async function callSupervisor(
   path: string,
 ): Promise<unknown> {
   const request = sendProcessRequest(socketPath(dataDir, socketName), path, { method, timeoutMs: actionTimeoutMs })
-  const { status, body } = await request.catch(error => {
+  const { status, body } = await request.catch(async error => {
     if (!notRunningCodes.includes(error.cause?.code)) throw error
+    if (socketName === controlSocketName) await assertNoReplicaRuns(dataDir)
     throw new ClusterError('NOT_RUNNING', `no shop is running in ${dataDir}; ${adviseOnMissingShop(dataDir)}`)
   })
   if (status === 200) return body

@@ -316,6 +316,19 @@ async function serveControl(t: Test) {
   return { dataDir, calls, client: connectCluster(dataDir), path: socketPath(dataDir, 'supervisor') }
 }
 
+t.test("a client doesn't call a shop stopped while a replica runs without a supervisor", async t => {
+  const dataDir = createTempDirectory()
+  for (const name of ['order-1', 'order-2']) mkdirSync(join(dataDir, name))
+  const replica = createServer().listen(socketPath(dataDir, 'order-2'))
+  await once(replica, 'listening')
+
+  const client = connectCluster(dataDir)
+  await t.rejects(client.status(), { message: /^order-2 is running in .* without a supervisor/ })
+
+  await once(replica.close(), 'close')
+  await t.rejects(client.status(), { message: /^no shop is running in .*; start it with/ })
+})
+
 t.test("a client tells a shop that isn't running from one that is still starting", async t => {
   const dataDir = createTempDirectory()
   const client = connectCluster(dataDir)

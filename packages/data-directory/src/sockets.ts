@@ -64,7 +64,7 @@ async function tryListen(server: Server, path: string): Promise<boolean> {
 }
 
 /** True if a process listens here. A busy or paused one counts, too: connections to it wait or fail with `EAGAIN`. */
-function hasListener(path: string): Promise<boolean> {
+export function hasListener(path: string): Promise<boolean> {
   return new Promise((resolve, reject) => {
     const probe = connect(path)
     probe.once('connect', () => {
