@@ -168,3 +168,16 @@ t.test('says which path option cannot be used, and why', async t => {
     await assertRejected('secrets', 'locked/secrets', denied)
   }
 })
+
+t.test("deploy units says that it doesn't read --products", async t => {
+  const directory = createTempDirectory()
+  t.capture(console, 'log')
+  const warnings = t.capture(console, 'error')
+  const args = ['--to', directory, '--data', directory]
+
+  await runCommand(deployUnitsCommand, args)
+  t.strictSame(warnings.args(), [])
+
+  await runCommand(deployUnitsCommand, [...args, '--products', 'products.csv'])
+  t.strictSame(warnings.args(), [['bazaar: --products has no effect here; import your products in the admin']])
+})
