@@ -2,8 +2,9 @@ import './fixtures/browser-globals.ts'
 import type { OrderDetails } from '@bazaar/contract'
 import t from 'tap'
 import { planCancellation, submitCancellation } from '../src/admin/orders/cancel-order.ts'
-import { missingProducts, takeBackItems } from '../src/admin/orders/missing-products.ts'
+import { missingProducts, requestReportedLast, takeBackItems } from '../src/admin/orders/missing-products.ts'
 import { cachedOrders, cacheOrders } from '../src/admin/orders/order-cache.ts'
+import { voidPracticeSales } from '../src/admin/settings/payments/void-practice-sales.ts'
 import { markProductFound, reportMissingProduct } from '../src/admin/shipping/packing-claims.ts'
 import { openAdmin } from './fixtures/admin.ts'
 import { mockApi } from './fixtures/api.ts'
@@ -98,4 +99,30 @@ t.test("a report doesn't move if its item is restocked, stays in the order, or h
     await takeBackItems(order, change)
     t.strictSame(requests, [['PATCH /orders/1', change]])
   }
+})
+
+t.test('among many orders, those with a report are changed last, and one at a time', async t => {
+  const orders = [addOrder(1, reported), addOrder(2), addOrder(3, reported), addOrder(4)]
+  const steps: string[] = []
+  const change = async ({ number }: OrderDetails) => {
+    steps.push(`start ${number}`)
+    await Promise.resolve()
+    steps.push(`end ${number}`)
+  }
+
+  await requestReportedLast(orders, ({ number }) => number, change)
+  t.strictSame(steps, ['start 2', 'start 4', 'end 2', 'end 4', 'start 1', 'end 1', 'start 3', 'end 3'])
+})
+
+t.test("a voided practice sale's report moves to an order that waits", async t => {
+  const sale = addOrder(1, reported)
+  const waiting = addOrder(2)
+  const reads = [{ data: sale }, { corrections: 0 }, { corrections: 0 }, { data: [sale, waiting], next: null }]
+
+  const { requests } = mockApi(...reads, { data: waiting }, { data: sale }, { data: sale }, { data: sale })
+  await voidPracticeSales([1])
+  t.strictSame(requests.slice(4, 6), [
+    ['PATCH /orders/2', { data: { missing: 'VASE' } }],
+    ['PATCH /orders/1', { state: 'cancelled', restock: false }],
+  ])
 })

@@ -6,7 +6,6 @@ import { persistedSignal, safeLocalStorage } from '../../shared/storage.ts'
 import { useAction } from '../../shared/ui/hooks.ts'
 import { MessageComposer, useMessageDraft } from '../orders/message-composer.tsx'
 import { sendMessage } from '../orders/messages.ts'
-import { transferReportsFrom } from '../orders/missing-products.ts'
 import { ActionError } from '../orders/order-dialog.tsx'
 import { isOnlineOrder } from '../orders/order-helpers.ts'
 import { syncWithStripe } from '../orders/order-updates.ts'
@@ -85,7 +84,6 @@ export function ProductRefundDialog({
 
     // If Stripe is unreachable or rejects the key, this throws before any buyer is told of a refund.
     if (message.canSend && ready[0] !== undefined) await syncWithStripe(ready[0].order.number)
-    await transferReportsFrom(new Set(ready.map(({ order }) => order.number)), skus)
     if (canArchive && wantsArchiving && !controller.signal.aborted) await requestConcurrently(onSale, archiveIfActive)
 
     // A repeated run leaves out the orders that are already refunded, so all messages are queued before any refund.

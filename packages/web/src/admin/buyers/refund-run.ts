@@ -1,8 +1,9 @@
 /** Refunds a product in many orders. Every request names a total, so repeated or concurrent runs pay only once. */
 import type { OrderDetails } from '@bazaar/contract'
 import { sumIssuedRefunds } from '@bazaar/contract/api/money'
-import { ApiRequestError, catchApiError, delay, requestConcurrently } from '../../shared/api.ts'
+import { ApiRequestError, catchApiError, delay } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
+import { requestReportedLast, takeBackItems } from '../orders/missing-products.ts'
 import { isRefundUnderway } from '../orders/order-status.ts'
 import { refundOrder, sendOrderUpdate, syncWithStripe } from '../orders/order-updates.ts'
 import { createReturnChange } from '../orders/refund-plan.ts'
@@ -44,7 +45,7 @@ export async function refundProduct(
 
   const isAllRefused = () => refusedCount >= maxInitialRefusals && sumPlannedRefunds(finished) === 0
 
-  await requestConcurrently(previewed, async row => {
+  const refundRow = async (row: ProductOrder) => {
     if (isAllRefused()) run.fatalError ??= createRefusalsError()
     if (signal.aborted || run.fatalError !== null) return
     const pause = delay(minOrderDurationMs)
@@ -58,7 +59,8 @@ export async function refundProduct(
 
     onProgress(++orderCount)
     await pause
-  })
+  }
+  await requestReportedLast(previewed, row => row.order.number, refundRow)
 
   // An order that someone else has changed is no error. The result lists it as it is now.
   const failures = [...run.failures.values()].filter(({ reason }) => reason !== 'CHANGED')
@@ -93,7 +95,7 @@ async function refundAsPreviewed(
   if (plan === null) return 'changed'
 
   const change = createReturnChange(order, plan.quantities, false)
-  if (change !== null) order = await sendOrderUpdate(order, change)
+  if (change !== null) order = await takeBackItems(order, change)
 
   if (plan.amount > 0) {
     // A return that a colleague has just recorded succeeds whatever the version. They may have refunded it, too.

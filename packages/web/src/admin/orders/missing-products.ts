@@ -3,7 +3,7 @@ import type { OrderChange, OrderDetails } from '@bazaar/contract'
 import { findMissingNames, getOpenReports, planReportTransfers } from '@bazaar/contract/api/missing-items'
 import { getHoldReason, hasItemsToShip } from '@bazaar/contract/api/order-status'
 import { computed } from '@preact/signals'
-import { catchApiError } from '../../shared/api.ts'
+import { catchApiError, requestConcurrently } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
 import { cacheOrders, loadOrdersToShip, ordersToShip } from './order-cache.ts'
 import { getUnreturnedLines } from './order-helpers.ts'
@@ -50,28 +50,30 @@ export async function takeBackItems(order: OrderDetails, change: OrderChange): P
   return updated
 }
 
+/**
+ * Runs an action that calls `takeBackItems` on many orders. The orders with a report go last, one at a time, so that
+ * a report doesn't move to an order that is being changed.
+ */
+export async function requestReportedLast<Item>(
+  items: readonly Item[],
+  getOrderNumber: (item: Item) => number,
+  action: (item: Item) => Promise<void>,
+): Promise<void> {
+  const reporting = ordersToShip.peek().filter(order => getOpenReports(order).length > 0)
+  const reported = items.filter(item => reporting.some(({ number }) => number === getOrderNumber(item)))
+  const unreported = items.filter(item => !reported.includes(item))
+
+  await requestConcurrently(unreported, action)
+  for (const item of reported) await action(item)
+}
+
 async function transferReports(order: OrderDetails, { lines }: OrderChange): Promise<void> {
   const names = getOpenReports(order).filter(name => lines === undefined || lines.some(line => line.name === name))
   if (names.length === 0) return
 
   await loadOrdersToShip()
-  await copyReports(names, ordersToShip.peek())
-}
-
-/** Before products are removed from many orders at once, passes their reports on to an order that keeps waiting. */
-export async function transferReportsFrom(numbers: ReadonlySet<number>, skus: readonly string[]): Promise<void> {
-  await loadOrdersToShip()
-  const orders = ordersToShip.peek()
-  const reported = orders.filter(({ number }) => numbers.has(number)).flatMap(getOpenReports)
-  const names = skus.filter(sku => reported.includes(sku))
-  const others = orders.filter(({ number }) => !numbers.has(number))
-
-  await copyReports(names, others)
-}
-
-async function copyReports(names: readonly string[], candidates: readonly OrderDetails[]): Promise<void> {
-  for (const [target, missing] of planReportTransfers(names, candidates)) {
-    // The other order's `data` may be full, which must not keep the reporting order from being changed.
+  for (const [target, missing] of planReportTransfers(names, ordersToShip.peek())) {
+    // The other order's `data` may be full, which must not keep this order from being changed.
     const error = await catchApiError(() => updateOrderIfUnchanged(target, { data: { missing } }))
     if (error !== null && error.reason !== 'INVALID') throw error
   }
