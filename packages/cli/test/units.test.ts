@@ -179,5 +179,18 @@ t.test("deploy units says that it doesn't read --products", async t => {
   t.strictSame(warnings.args(), [])
 
   await runCommand(deployUnitsCommand, [...args, '--products', 'products.csv'])
-  t.strictSame(warnings.args(), [['bazaar: --products has no effect here; import your products in the admin']])
+  t.strictSame(warnings.args(), [['bazaar: --products has no effect here: a new shop starts with the sample products']])
+})
+
+t.test('deploy units listens on all interfaces, unless --host names one', async t => {
+  const directory = createTempDirectory()
+  t.capture(console, 'log')
+  const readHost = async (...args: string[]) => {
+    await runCommand(deployUnitsCommand, ['--to', directory, '--data', directory, ...args])
+    const unitName = readdirSync(directory).find(name => /frontend.*\.service$/.test(name)) as string
+    return /BAZAAR_HOST=([\d.]+)/.exec(readFileSync(join(directory, unitName), 'utf8'))?.[1]
+  }
+
+  t.equal(await readHost(), '0.0.0.0')
+  t.equal(await readHost('--host', '127.0.0.1'), '127.0.0.1')
 })
