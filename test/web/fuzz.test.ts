@@ -17,7 +17,7 @@ const durationMs = isSoak ? 3_600_000 : 8000
 /** A random action is abandoned after this long, because its target may not exist. */
 const actionTimeout = { timeout: 2000 }
 
-let seed = Number(process.env.BAZAAR_SEED ?? Date.now() % 100_000)
+let seed = Number(process.env.BAZAAR_SEED ?? 1 + (Date.now() % 100_000))
 t.comment(`BAZAAR_SEED=${seed}`)
 
 function randomInt(limit: number): number {
@@ -38,7 +38,7 @@ type ResponseBody<T> = { data: T; next?: string | number | null }
 interface StaffMember {
   name: string
   page: Page
-  /** The clicks that Undo may stand for. */
+  /** The opposites of the latest clicks. Undo has the effect of some of them. */
   undoClicks: Click[]
 }
 
@@ -66,6 +66,7 @@ const buttons: Readonly<Record<string, { change: string; statuses: readonly stri
   'Mark as shipped': { change: 'packed', statuses: ['To ship'] },
   'Ship without tracking': { change: 'packed', statuses: ['To ship'] },
   'Mark as not shipped': { change: 'unpacked', statuses: ['Shipped'] },
+  'Reserve items': { change: 'held', statuses: ['Expired'] },
   'Record refund': { change: 'refunded', statuses: ['Canceled'] },
   'Mark as settled': { change: 'settled', statuses: ['Canceled'] },
   'Mark as not settled': { change: 'unsettled', statuses: ['Canceled'] },
