@@ -83,15 +83,15 @@ function adviseOnMissingShop(dataDir: string): string {
     : "there's no shop data there, so pass your shop's directory with --data"
 }
 
-/** The systemd units of a deployed shop run its processes without a supervisor. */
+/** Throws if a replica is running although no supervisor is, as under the systemd units of a deployed shop. */
 async function assertNoReplicaRuns(dataDir: string): Promise<void> {
   if (!pathExists(dataDir)) return
 
   for (const name of listReplicaDirectories(dataDir)) {
     if (!(await hasListener(socketPath(dataDir, name)))) continue
 
-    const problem = `${name} is running in ${dataDir} without a supervisor, which this command needs`
-    throw new ClusterError('NOT_RUNNING', `${problem}; for a deployed shop, use the admin, the API, or systemctl`)
+    const problem = `${name} is running in ${dataDir} without bazaar up, so this command can't reach the shop`
+    throw new ClusterError('NOT_RUNNING', `${problem}; for a deployed shop, use the admin, the API, or bazaar deploy`)
   }
 }
 

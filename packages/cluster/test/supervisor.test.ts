@@ -323,7 +323,7 @@ t.test("a client doesn't call a shop stopped while a replica runs without a supe
   await once(replica, 'listening')
 
   const client = connectCluster(dataDir)
-  await t.rejects(client.status(), { message: /^order-2 is running in .* without a supervisor/ })
+  await t.rejects(client.status(), { message: /^order-2 is running in .* without bazaar up/ })
 
   await once(replica.close(), 'close')
   await t.rejects(client.status(), { message: /^no shop is running in .*; start it with/ })

@@ -49,8 +49,8 @@ export class ElectionTimer {
   }
 
   /**
-   * Restarts the countdown for this member's own election. If timers fire later than the usual jitter, two candidates
-   * wake each other and split the vote, term after term. So after a failed term, the jitter is up to a whole timeout.
+   * Restarts the countdown for this member's own election. If timers are late by more than the usual jitter, two
+   * candidates can split the vote term after term. So after a failed term, the jitter is up to a whole timeout.
    */
   resetForElection(): void {
     this.reset(this.#failedTerms > 0 ? this.timeoutTicks : this.#options.jitterTicks)
