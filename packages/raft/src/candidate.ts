@@ -93,7 +93,7 @@ export class Candidate implements RoleHandler {
     this.#member.timer.resetForElection()
 
     // After a leader disconnects, several members may stand for election at once and split the vote. To recover from a
-    // split quickly, this election's timeout is shortened by nine tenths of the usual one.
+    // split quickly, this election ends 90% of an election timeout early.
     const { maxFastRetries, electionTicks } = this.#member.options
     if (maxFastRetries !== undefined && this.#retriesLeft > 0) {
       this.#member.timer.remainingTicks -= Math.floor(0.9 * electionTicks)

@@ -2,7 +2,7 @@ import './fixtures/browser-globals.ts'
 import type { OrderDetails } from '@bazaar/contract'
 import t from 'tap'
 import { planCancellation, submitCancellation } from '../src/admin/orders/cancel-order.ts'
-import { missingProducts, requestReportedLast, takeBackItems } from '../src/admin/orders/missing-products.ts'
+import { changeOrders, missingProducts, takeBackItems } from '../src/admin/orders/missing-products.ts'
 import { cachedOrders, cacheOrders } from '../src/admin/orders/order-cache.ts'
 import { voidPracticeSales } from '../src/admin/settings/payments/void-practice-sales.ts'
 import { markProductFound, reportMissingProduct } from '../src/admin/shipping/packing-claims.ts'
@@ -106,11 +106,11 @@ t.test('among many orders, those with a report are changed last, and one at a ti
   const steps: string[] = []
   const change = async ({ number }: OrderDetails) => {
     steps.push(`start ${number}`)
-    await Promise.resolve()
+    await new Promise(resolve => setImmediate(resolve))
     steps.push(`end ${number}`)
   }
 
-  await requestReportedLast(orders, ({ number }) => number, change)
+  await changeOrders(orders, ({ number }) => number, change)
   t.strictSame(steps, ['start 2', 'start 4', 'end 2', 'end 4', 'start 1', 'end 1', 'start 3', 'end 3'])
 })
 

@@ -3,7 +3,7 @@ import type { OrderDetails } from '@bazaar/contract'
 import { sumIssuedRefunds } from '@bazaar/contract/api/money'
 import { ApiRequestError, catchApiError, delay } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
-import { requestReportedLast, takeBackItems } from '../orders/missing-products.ts'
+import { changeOrders, takeBackItems } from '../orders/missing-products.ts'
 import { isRefundUnderway } from '../orders/order-status.ts'
 import { refundOrder, sendOrderUpdate, syncWithStripe } from '../orders/order-updates.ts'
 import { createReturnChange } from '../orders/refund-plan.ts'
@@ -60,7 +60,7 @@ export async function refundProduct(
     onProgress(++orderCount)
     await pause
   }
-  await requestReportedLast(previewed, row => row.order.number, refundRow)
+  await changeOrders(previewed, row => row.order.number, refundRow)
 
   // An order that someone else has changed is no error. The result lists it as it is now.
   const failures = [...run.failures.values()].filter(({ reason }) => reason !== 'CHANGED')

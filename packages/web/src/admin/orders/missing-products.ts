@@ -51,16 +51,16 @@ export async function takeBackItems(order: OrderDetails, change: OrderChange): P
 }
 
 /**
- * Runs an action that calls `takeBackItems` on many orders. The orders with a report go last, one at a time, so that
- * a report doesn't move to an order that is being changed.
+ * Runs `action` for each order. Those with a missing-item report go last, one at a time, so that `takeBackItems`
+ * doesn't move a report to an order that is being changed.
  */
-export async function requestReportedLast<Item>(
+export async function changeOrders<Item>(
   items: readonly Item[],
   getOrderNumber: (item: Item) => number,
   action: (item: Item) => Promise<void>,
 ): Promise<void> {
-  const reporting = ordersToShip.peek().filter(order => getOpenReports(order).length > 0)
-  const reported = items.filter(item => reporting.some(({ number }) => number === getOrderNumber(item)))
+  const ordersWithReports = ordersToShip.peek().filter(order => getOpenReports(order).length > 0)
+  const reported = items.filter(item => ordersWithReports.some(({ number }) => number === getOrderNumber(item)))
   const unreported = items.filter(item => !reported.includes(item))
 
   await requestConcurrently(unreported, action)

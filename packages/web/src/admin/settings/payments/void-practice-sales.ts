@@ -1,14 +1,14 @@
 import type { OrderDetails } from '@bazaar/contract'
 import { voidPracticeSaleData } from '@bazaar/contract/api/order-status'
 import { planCancellation } from '../../orders/cancel-order.ts'
-import { requestReportedLast, takeBackItems } from '../../orders/missing-products.ts'
+import { changeOrders, takeBackItems } from '../../orders/missing-products.ts'
 import { cacheOrders, loadOrder } from '../../orders/order-cache.ts'
 import { sendOrderUpdate } from '../../orders/order-updates.ts'
 import { showToast } from '../../ui/toast-state.ts'
 
 /** Cancels and refunds each sale, and then takes it out of the reports. It's safe to repeat after a failure. */
 export const voidPracticeSales = (numbers: readonly number[]): Promise<void> =>
-  requestReportedLast(numbers, number => number, voidSale)
+  changeOrders(numbers, number => number, voidSale)
 
 async function voidSale(number: number): Promise<void> {
   let order: OrderDetails = await loadOrder(number)
