@@ -100,6 +100,20 @@ t.test("a first deployment goes ahead with a warning if the instance type can't 
   t.match((await synthesize()).errors, /does not offer t2\.micro/, 'the other check still counts')
 })
 
+t.test("cdk deploy names a missing default VPC, and goes ahead if it can't look", async t => {
+  const problem = 'us-east-1 has no default VPC: create one with aws ec2 create-default-vpc --region us-east-1'
+  const account = createAccount()
+  account.responses.DescribeVpcs = new Error('not authorized')
+  t.equal((await synthesize()).errors, '')
+
+  account.responses.DescribeVpcs = { Vpcs: [] }
+  t.equal((await synthesize()).errors, problem)
+  t.equal((await synthesize({ isDeploying: false })).errors, '')
+
+  account.responses.DescribeSecurityGroups = { SecurityGroups: [] }
+  t.equal((await synthesize()).errors, problem, 'in a region without any VPC')
+})
+
 t.test("cdk deploy warns if the instance can't fetch the commit", async t => {
   const account = createAccount()
   account.responses.checkCommit = new Error("can't fetch commit")

@@ -40,7 +40,7 @@ function setUpInstaller() {
 }
 
 t.test('the installer passes shellcheck', async t => {
-  const scripts = ['install.sh', 'confirm.sh'].map(name => join(repositoryRoot, 'infra/instance', name))
+  const scripts = ['install.sh', 'confirm.sh', 'bazaar'].map(name => join(repositoryRoot, 'infra/instance', name))
   const args = ['--external-sources', '--check-sourced', ...scripts]
   const { error, status, stdout } = spawnSync('shellcheck', args, { encoding: 'utf8' })
   if (error !== undefined) t.pass('shellcheck', { skip: 'not installed' })
@@ -185,6 +185,27 @@ t.test('Caddy gets the drop-in of `service install`, and stays disabled', async 
   t.equal(readFileSync(join(home, 'systemd/system/caddy.service.d/bazaar.conf'), 'utf8'), caddyDropIn)
   t.match(caddyDropIn, /^Restart=on-failure$/m)
 })
+
+t.test(
+  'a changed unit stops the frontend first, and then every replica, even one that is no longer listed',
+  async t => {
+    const { home, bash } = setUpInstaller()
+    mkdirSync(join(home, 'data'))
+    const settings = 'DOMAIN= PORT=80 CACHE=10 REPLICAS=1 RESTOCK='
+    const deploy = (changed: string) =>
+      bash(settings, `bazaar() { echo ${changed}; }`, 'systemctl() { echo "$*"; }', 'services')
+        .stdout.trim()
+        .split('\n')
+        .slice(2)
+
+    t.strictSame(deploy('bazaar.target'), [
+      'stop bazaar-frontend-*',
+      'stop bazaar-order-* bazaar-catalog-*',
+      'start bazaar.target',
+    ])
+    t.strictSame(deploy(''), ['start bazaar.target'])
+  },
+)
 
 const missingDiskTools = ['mkfs.ext4', 'blkid', 'e2fsck'].filter(
   program => spawnSync(program, ['-V']).error !== undefined,

@@ -8,7 +8,7 @@ export function relocate(script: string, home: string): string {
     .replaceAll('/opt/bazaar', `${home}/opt`)
     .replaceAll('/var/lib/bazaar', `${home}/data`)
     .replaceAll('/var/cache/bazaar/pnpm', `${home}/store`)
-    .replaceAll(/\/(?:var\/log|run|etc)\//g, `${home}/`)
+    .replaceAll(/\/(?:var\/log|usr\/local\/bin|run|etc)\//g, `${home}/`)
     .replace('HOME=/root', `HOME=${home}`)
 }
 

@@ -78,6 +78,15 @@ t.test('the user can start a shop that root has restored', async t => {
   t.equal(await buyOneUnit(shop.url), 1101)
 })
 
+t.test("hooks add finds the service's shop", async t => {
+  const command = `env -u BAZAAR_DATA -C bin ${shop.repoDirectory}/bin/bazaar hooks add http://127.0.0.1:9/ --yes`
+  assertShape(t, await shop.exec('sh', '-c', command), { status: 0, stderr: /using the shop of bazaar\.service/ })
+})
+
+t.test("root's up warns about another user's directory", async t => {
+  t.match((await runAsRoot('up')).stderr, /^bazaar: \S+ belongs to another user, who won't be able to read/)
+})
+
 t.test('an upgrade run by root updates an outdated unit and leaves no root-owned files in the clone', async t => {
   const currentUnit = readFileSync(unitFile, 'utf8')
   const outdatedUnit = currentUnit

@@ -438,6 +438,8 @@ async function testRejections(t: Test, up: UpProcess): Promise<void> {
     [['sell'], 2, /unknown command "sell"; see .* --help/],
     [['stauts'], 2, /unknown command "stauts"; did you mean status\?/],
     [['down', '--data', 'none'], 1, /none; there's no shop data there, so pass your shop's directory with --data\n$/],
+    [['hooks', '--data', 'none'], 1, /no shop found in .*none;/],
+    [['token', 'list', '--data', 'none'], 1, /no shop found in .*none;/],
     [['status', '--data', 'file/data'], 1, /there's no shop data there/],
   ]
 

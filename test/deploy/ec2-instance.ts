@@ -14,6 +14,7 @@ import { repoRoot } from '../support/exec.ts'
 import { S3Server, s3SkipReason } from '../support/s3-server.ts'
 import { isSoak, skipUnlessSoak } from '../support/soak.ts'
 import { waitFor } from '../support/wait.ts'
+import { testCommands, testLostLog, testStoppedShop } from './instance-commands.ts'
 
 /** Speed goals. Only a soak checks them, because it runs this test by itself. */
 const firstBootGoalMs = 90_000
@@ -38,11 +39,16 @@ interface Order {
   transaction_number?: number
 }
 
+function readGuideCommands(heading: string): string {
+  const guide = readFileSync(join(repoRoot, 'docs/operations/aws.md'), 'utf8')
+  return /```sh\n(.*?)```/s.exec(guide.split(`### ${heading}\n`)[1])[1]
+}
+
 export async function testEc2Instance(t: Test, image: BaseImage, directory: string): Promise<void> {
   const repository = new TestRepository(join(directory, 'repository'))
   const deployKeyFile = join(directory, 'deploy-key')
   execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', deployKeyFile])
-  const secrets = { token: randomUUID(), 'deploy-key': readFileSync(deployKeyFile, 'utf8') }
+  const secrets = { token: randomUUID(), owner: randomUUID(), 'deploy-key': readFileSync(deployKeyFile, 'utf8') }
 
   const instance = new MockEc2Instance(directory, image, repository.directory, secrets)
   t.teardown(() => instance.destroy())
@@ -55,7 +61,10 @@ export async function testEc2Instance(t: Test, image: BaseImage, directory: stri
 
   const getUserData = async (commit: string, context: Record<string, string> = {}) => {
     const defaults = { repository: 'file:///srv/bazaar', commit, registry: mockAwsUrl, port: String(port) }
-    return extractUserData(await synthesizeTemplate({ ...defaults, ...context }, cdkOutput), signalUrl + commit)
+    return extractUserData(
+      await synthesizeTemplate({ ...defaults, adminToken: 'owner', ...context }, cdkOutput),
+      signalUrl + commit,
+    )
   }
   const firstUserData = await getUserData(firstCommit)
 
@@ -185,7 +194,7 @@ export async function testEc2Instance(t: Test, image: BaseImage, directory: stri
   await step('a killed process is restarted, and the shop keeps taking orders', async t => {
     const { leader } = (await get('/cluster')).data
     const killedPid = await getUnitProperty(leader, 'MainPID')
-    await instance.exec('kill', '-9', killedPid)
+    t.equal(await instance.exec('bazaar', 'kill', 'leader'), `${leader} killed\n`)
     const killedAt = performance.now()
 
     placedOrders.push(await placeOrder())
@@ -198,12 +207,26 @@ export async function testEc2Instance(t: Test, image: BaseImage, directory: stri
     t.strictSame(await fetchPlacedOrders(), placedOrders)
   })
 
+  await step('every command works, or refuses with advice for the units', t => testCommands(t, instance))
+  await step('a stopping shop answers its last requests, and then says how to start it', t =>
+    testStoppedShop(t, instance),
+  )
+  await step('a shop that has lost every log stays closed until they are back', t => testLostLog(t, instance))
+
+  await step("the guide's commands archive old orders", async t => {
+    t.match(
+      await instance.exec('sh', '-ec', `cd /root\n${readGuideCommands('Archive old orders')}`),
+      /start the shop with: sudo systemctl start bazaar\.target\n$/,
+    )
+    await waitUntilReady()
+    t.strictSame(await fetchPlacedOrders(), placedOrders)
+    t.equal(await instance.exec('find', '/var/lib/bazaar', '!', '-user', 'bazaar'), '')
+  })
+
   await step('`bazaar service install` runs another shop under systemd, and returns once it is ready', async t => {
-    const bazaar =
-      'cd "$(ls -d /opt/bazaar/builds/* | head -n 1)" && .node-linux-x64/bin/node packages/cli/dist/main.js'
     const options = '--data "/srv/my shop" --port 8081 --user bazaar'
 
-    t.match(await instance.exec('sh', '-c', `${bazaar} service install ${options}`), 'journalctl -u bazaar')
+    t.match(await instance.exec('sh', '-c', `bazaar service install ${options}`), 'journalctl -u bazaar')
     t.strictSame(JSON.parse(await curl('http://127.0.0.1:8081/ready')), { status: 'ready' })
     t.match(await instance.exec('journalctl', '--no-pager', '-u', 'bazaar'), 'ready http://127.0.0.1:8081')
 
@@ -336,8 +359,7 @@ export async function testEc2Instance(t: Test, image: BaseImage, directory: stri
     })
     assertShape(t, destination, { lastError: null, backups: { length: 1 } })
 
-    const guide = readFileSync(join(repoRoot, 'docs/operations/aws.md'), 'utf8')
-    const [, commands = ''] = /^### Restore from S3$.*?```sh\n(.*?)```/ms.exec(guide) ?? []
+    const commands = readGuideCommands('Restore from S3')
     const variables = Object.entries(s3.env).map(([name, value]) => `${name}=${value}`)
     await instance.exec('rm', '/var/lib/bazaar/sessions.json')
     await instance.exec('env', ...variables, 'sh', '-ec', commands.replace('BUCKET/PREFIX', `${s3.bucket}/shop`))

@@ -10,6 +10,7 @@ import {
 } from '../support/deploy/mock-ec2-instance.ts'
 import { TestRepository } from '../support/deploy/repository.ts'
 import { checkOutApp, extractUserData, getCdkSkipReason, synthesizeTemplate } from '../support/deploy/template.ts'
+import { latestRelease, releases } from '../support/releases.ts'
 import { skipUnlessSoak } from '../support/soak.ts'
 import { createTempDirectory } from '../support/temp-directory.ts'
 import { waitFor } from '../support/wait.ts'
@@ -22,7 +23,7 @@ const skip = skipUnlessSoak || (getInstanceSkipReason() ?? getCdkSkipReason() ??
 // Moves one instance between that release's user data and today's.
 t.test('upgrading an EC2 instance from an older release', { skip }, async t => {
   const imageDirectory = createInstanceDirectory()
-  const image = await buildBaseImage(imageDirectory, [releaseWithoutInstaller])
+  const image = await buildBaseImage(imageDirectory, [releaseWithoutInstaller, latestRelease])
   const directory = createTempDirectory({ parent: imageDirectory, prefix: 'upgrade-' })
   const repository = new TestRepository(join(directory, 'repository'))
   const instance = new MockEc2Instance(directory, image, repository.directory, {})
@@ -31,6 +32,8 @@ t.test('upgrading an EC2 instance from an older release', { skip }, async t => {
   await instance.create()
 
   const newCommit = await repository.head()
+  await repository.checkOut(latestRelease)
+  const latestCommit = await repository.head()
   await repository.checkOut(releaseWithoutInstaller)
   const oldCommit = await repository.head()
   const otherOldCommit = await repository.appendAndCommit('README.md', '\n')
@@ -72,7 +75,38 @@ t.test('upgrading an EC2 instance from an older release', { skip }, async t => {
   await step("the older release's user data sets up the instance", t => checkBoot(t, oldUserData, oldCommit))
 
   await step("today's user data takes it over with its orders", async t => {
+    await checkBoot(t, await getUserData(latestCommit), latestCommit)
     await checkBoot(t, await getUserData(newCommit), newCommit)
+  })
+
+  await step('killing the leader under steady orders fails no request', async t => {
+    const token = (await instance.exec('cat', '/var/lib/bazaar/admin-token')).trim()
+    await request(
+      '/products/Pin',
+      '-X',
+      'PUT',
+      '-H',
+      `authorization: Bearer ${token}`,
+      '-d',
+      '{"price":1,"quantity":99999}',
+    )
+
+    let output = ''
+    const kill = instance.exec('bazaar', 'kill', 'leader').catch(String)
+    void kill.then(text => {
+      output = text
+    })
+    for (let ordersAfterKill = 0; ordersAfterKill < 30; ordersAfterKill += output === '' ? 0 : 1) {
+      const { number } = await request('/orders', '-d', '{"name":"Pin","quantity":1}')
+      placedOrders.push(await request(`/orders/${number}`))
+    }
+    t.match(output, /^order-\d killed\n$/)
+  })
+
+  await step("back on the latest release, the orders stay, and the command runs that release's CLI", async t => {
+    await checkBoot(t, await getUserData(latestCommit), latestCommit)
+    t.equal(await instance.exec('bazaar', '--version'), `${releases[0].version}\n`)
+    await t.rejects(instance.exec('bazaar', 'up'), /sudo systemctl start bazaar\.target/)
   })
 
   await step('a rollback to the older user data keeps the orders, and needs no repository', t =>

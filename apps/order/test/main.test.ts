@@ -131,6 +131,7 @@ t.test('each variable reaches its option', async t => {
     replicaCount: 5,
     supervised: false,
     databaseUrl: '',
+    guardsLog: false,
     isMultiNode: false,
   }
   for (const [variable, option] of [

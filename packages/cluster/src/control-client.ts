@@ -3,12 +3,14 @@ import { get } from 'node:http'
 import { resolve } from 'node:path'
 import { hasListener, pathExists, socketPath } from '@bazaar/data-directory'
 import { type ActionRunner, actionTimeoutMs, type ClusterControl, createClusterControl } from './control.ts'
-import { controlSocketName, listReplicaDirectories, nodeControlSocketName, nodeFilePath } from './data-directory.ts'
+import { controlSocketName, listReplicaDirectories, nodeControlSocketName } from './data-directory.ts'
 import { ClusterError, type ControlError } from './errors.ts'
+import { explainStoppedShop, findUnits } from './installation.ts'
 import { formatShopCommand } from './shell.ts'
 import { allowSlowStarts } from './slow-start.ts'
 import { readProcStat } from './startup-timeout.ts'
 import { type SupervisorStatus, sendProcessRequest } from './status.ts'
+import { connectUnits } from './unit-control.ts'
 
 /** The timeout of the shop-wide restart lock. It covers both waiting for the lock and holding it. */
 const restartLockTimeoutMs = 60 * 60_000
@@ -17,15 +19,33 @@ const restartLockTimeoutMs = 60 * 60_000
 const notRunningCodes = ['ENOENT', 'ENOTDIR', 'ECONNREFUSED']
 
 /**
- * Controls the shop that another process started in this data directory. Every method rejects with `NOT_RUNNING` if no
- * supervisor responds, and with `OLDER_RELEASE` if the supervisor is too old to support the method.
+ * Controls the shop that another process started in this data directory. Every method rejects with `NOT_RUNNING` if the
+ * shop is stopped, and with `OLDER_RELEASE` if the supervisor is too old to support the method.
  */
 export function connectCluster(path: string): ClusterControl {
   const dataDir = resolve(path)
   const runAction = createRemoteActionRunner(dataDir, controlSocketName)
-  const control = createClusterControl(() => fetchSupervisorStatus(dataDir), runAction)
+  const supervisor = createClusterControl(() => fetchSupervisorStatus(dataDir), runAction)
+
+  const connect = async (): Promise<ClusterControl> => {
+    const units = await findUnits(dataDir)
+    return units === null ? supervisor : connectUnits(dataDir, units)
+  }
+  const control = createClusterControl(
+    async () => (await connect()).status(),
+    async (action, name, keepDown = false) => (await connect())[action](name, { keepDown }),
+  )
 
   return allowSlowStarts(control, dataDir)
+}
+
+export function isShopRunning(dataDir: string): Promise<boolean> {
+  return connectCluster(dataDir)
+    .status()
+    .then(
+      () => true,
+      () => false,
+    )
 }
 
 async function fetchSupervisorStatus(dataDir: string): Promise<SupervisorStatus> {
@@ -74,16 +94,7 @@ export async function withRestartLock(dataDir: string, work: (signal: AbortSigna
   await work(lock.signal).finally(() => request.destroy())
 }
 
-/** In a directory without a shop's data, `up` would create a second shop instead of starting the user's own. */
-function adviseOnMissingShop(dataDir: string): string {
-  const hasShop =
-    pathExists(dataDir) && (pathExists(nodeFilePath(dataDir)) || listReplicaDirectories(dataDir).length > 0)
-  return hasShop
-    ? `start it with: ${formatShopCommand(dataDir, 'up')}`
-    : "there's no shop data there, so pass your shop's directory with --data"
-}
-
-/** Throws if a replica is running although no supervisor is, as under the systemd units of a deployed shop. */
+/** Throws if a replica is running although no supervisor is, as when someone has started it by hand. */
 async function assertNoReplicaRuns(dataDir: string): Promise<void> {
   if (!pathExists(dataDir)) return
 
@@ -91,7 +102,7 @@ async function assertNoReplicaRuns(dataDir: string): Promise<void> {
     if (!(await hasListener(socketPath(dataDir, name)))) continue
 
     const problem = `${name} is running in ${dataDir} without bazaar up, so this command can't reach the shop`
-    throw new ClusterError('NOT_RUNNING', `${problem}; for a deployed shop, use the admin, the API, or bazaar deploy`)
+    throw new ClusterError('NOT_RUNNING', `${problem}; use the admin or the API`)
   }
 }
 
@@ -105,7 +116,7 @@ async function callSupervisor(
   const { status, body } = await request.catch(async error => {
     if (!notRunningCodes.includes(error.cause?.code)) throw error
     if (socketName === controlSocketName) await assertNoReplicaRuns(dataDir)
-    throw new ClusterError('NOT_RUNNING', `no shop is running in ${dataDir}; ${adviseOnMissingShop(dataDir)}`)
+    throw new ClusterError('NOT_RUNNING', await explainStoppedShop(dataDir))
   })
   if (status === 200) return body
 

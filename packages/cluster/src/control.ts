@@ -67,12 +67,18 @@ export function createLocalControl(
   supervisor: Supervisor,
   group = createLocalProcessGroup(dataDir, supervisor),
 ): LocalControl {
+  return createGroupControl({ url, data: dataDir, pid }, group, () => supervisor.isStopping)
+}
+
+export function createGroupControl(
+  shop: Pick<SupervisorStatus, 'url' | 'data' | 'pid'>,
+  group: ProcessGroup,
+  isStopping = () => false,
+): LocalControl {
   const status = async (): Promise<SupervisorStatus> => {
     const groupStatus = await group.status()
     return {
-      url,
-      data: dataDir,
-      pid,
+      ...shop,
       leader: findHighestTermLeader(groupStatus.processes)?.name ?? null,
       ...groupStatus,
     }
@@ -86,7 +92,7 @@ export function createLocalControl(
       }
 
       // No leader is elected during shutdown, so there is no point in waiting.
-      if (leader === null && supervisor.isStopping)
+      if (leader === null && isStopping())
         throw new ClusterError('NO_LEADER', 'there is no leader: the shop is shutting down')
       return leader
     }, leaderWaitTimeoutMs)
@@ -134,7 +140,10 @@ async function startAndWait(process: ManagedProcess, action: 'start' | 'restart'
   await pollUntil(() => process.state === 'up' || process.shouldStayDown, startTimeoutMs)
   if (process.state === 'up') return
   if (process.shouldStayDown) throw new ClusterError('WRONG_STATE', `${process.name} was stopped before it responded`)
+  assertStarted(process)
+}
 
+export function assertStarted({ name, state }: Pick<ManagedProcess, 'name' | 'state'>): void {
   // Clients match this wording (see `stillStartingPattern`), including those of earlier releases.
-  throw new ClusterError('WRONG_STATE', `${process.name} is ${process.state} ${startTimeoutMs} ms after its start`)
+  if (state !== 'up') throw new ClusterError('WRONG_STATE', `${name} is ${state} ${startTimeoutMs} ms after its start`)
 }

@@ -1,7 +1,7 @@
 export type { Cluster, ClusterOptions } from './cluster.ts'
 export { startCluster } from './cluster.ts'
 export type { ClusterControl, ProcessAction } from './control.ts'
-export { connectCluster, withRestartLock } from './control-client.ts'
+export { connectCluster, isShopRunning, withRestartLock } from './control-client.ts'
 export {
   assertStorageMatches,
   detectReplicaCount,
@@ -16,6 +16,14 @@ export {
   seedProductsPath,
 } from './data-directory.ts'
 export { ClusterError, type ClusterErrorReason } from './errors.ts'
+export {
+  describeService,
+  explainStoppedShop,
+  findInstallation,
+  findUnits,
+  hasShopData,
+  unitsInstallation,
+} from './installation.ts'
 export { fetchKeptFormat } from './kept-format.ts'
 export type { ProcessState, SupervisorNotice } from './managed-process.ts'
 export { maxLogFileBytes } from './process-output.ts'
@@ -29,4 +37,14 @@ export {
   getServiceName,
   type ProcessSpec,
 } from './topology.ts'
+export {
+  readDeployedUnits,
+  readIfPermitted,
+  readServiceUnit,
+  readUnitProperty,
+  readUnitVariable,
+  serviceUnitPath,
+  unescapeUnitValue,
+  unitDirectory,
+} from './unit-files.ts'
 export { getRecoveryAdvice } from './wait-until-ready.ts'

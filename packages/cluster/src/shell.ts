@@ -1,4 +1,5 @@
 import { shellQuote } from '@bazaar/contract'
+import { readDeployedUnits } from './unit-files.ts'
 
 const invokedAs = process.env.BAZAAR_CALLED ?? 'bazaar'
 
@@ -12,5 +13,6 @@ export const bazaarCommand = /node_modules\/\.bin\/(\.\.\/.+\/)?bazaar$/.test(in
 
 /** Builds a command line with `--data` for the user to copy, such as `bazaar up --data ./data`. */
 export function formatShopCommand(dataDir: string, command: string): string {
-  return `${bazaarCommand} ${command} --data ${shellQuote(dataDir)}`
+  const prefix = readDeployedUnits(dataDir) === null ? '' : 'sudo '
+  return `${prefix}${bazaarCommand} ${command} --data ${shellQuote(dataDir)}`
 }

@@ -5,7 +5,7 @@ const excludedCommands: [pattern: RegExp, reason: string][] = [
   [/bazaar (deploy|install --aws)|^npx cdk|^cd infra/, 'infra/test/deploy.test.ts runs them against a mock of AWS'],
   [/^aws |^ssh-keygen /, 'these are third-party programs for use with an AWS account'],
   [/^sudo /, 'they set up or use a service; test/deploy/own-server.ts follows the guides in a container'],
-  [/bazaar service |systemctl |^cd .*\/opt\/bazaar/, 'they need systemd, which test/deploy/ec2-instance.ts has'],
+  [/bazaar service |systemctl |\/var\/lib\/bazaar/, 'they need systemd, which test/deploy/ec2-instance.ts has'],
   [/^(\w+=\S+ )*docker /, 'test/release/container.ts checks the compose file and runs the image with Podman'],
   [/^kubectl /, "they need a cluster; test/release/container.ts runs the image with the manifest's settings"],
   [/^npm run dev|^export BAZAAR_DATA=DIRECTORY/, 'test/cli/dev.test.ts runs them in a copy of this clone'],

@@ -1,9 +1,9 @@
 import { join } from 'node:path'
 import { lowerProcessPriority, writeBackup } from '@bazaar/backup'
 import { OrderClient } from '@bazaar/client'
-import { ClusterError, listReplicaDirectories, readStoredReplicaCount } from '@bazaar/cluster'
-import { getProcessNames, shellQuote } from '@bazaar/contract'
-import { lastBackupFile, pathExists, socketPath, writeFileAtomic } from '@bazaar/data-directory'
+import { ClusterError, explainStoppedShop, listReplicaDirectories, readStoredReplicaCount } from '@bazaar/cluster'
+import { BazaarError, getProcessNames, shellQuote } from '@bazaar/contract'
+import { hasListener, lastBackupFile, pathExists, socketPath, writeFileAtomic } from '@bazaar/data-directory'
 import {
   booleanOption,
   dataOption,
@@ -46,6 +46,14 @@ export const backupCommand = defineCommand({
       console.error(`${count} backed up to ${destination}${isOverwrite ? ', replacing the existing file' : ''}`)
       if (hasStore) console.error("online store backed up to the same file; keep the owner's token apart from it")
       for (const warning of warnings) console.error(warning)
+    } catch (error) {
+      if (!(error instanceof BazaarError)) throw error
+
+      const listeners = await Promise.all(
+        [...replicas.keys()].map(name => hasListener(socketPath(dataDirectory, name))),
+      )
+      if (listeners.includes(true)) throw error
+      throw new ClusterError('NOT_RUNNING', `${error.message}: ${await explainStoppedShop(dataDirectory)}`)
     } finally {
       for (const replica of replicas.values()) await replica.close()
     }

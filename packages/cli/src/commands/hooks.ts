@@ -1,6 +1,6 @@
 import { randomBytes, randomUUID } from 'node:crypto'
 import { resolveGuardedHost } from '@bazaar/client/address-guard'
-import { connectCluster } from '@bazaar/cluster'
+import { isShopRunning } from '@bazaar/cluster'
 import { isPasswordMisread, parseUrlWithCredentials, pollUntil, redactUrl, urlEncodingAdvice } from '@bazaar/contract'
 import {
   hashWebhookUrl,
@@ -20,7 +20,7 @@ import {
   parseIntegerOption,
   stringOption,
 } from '@bazaar/terminal'
-import { withShopConnection } from '../shop/shop-connection.ts'
+import { assertShopExists, withShopConnection } from '../shop/shop-connection.ts'
 import { confirmShop, describeShopPause, findShopPause } from '../shop/shop-pause.ts'
 
 /** Each webhook reads the order log separately, which costs a replica CPU time. */
@@ -53,6 +53,7 @@ export const hooksCommand = defineCommand({
   async run({ args }) {
     const action = parseAction(args.action ?? 'list', ['list', 'add', 'resume', 'remove'])
     const dataDirectory = enterDataDirectory(args.data)
+    if (action !== 'add') assertShopExists(dataDirectory, 'webhooks')
     if (action === 'list') return listWebhooks(dataDirectory)
     if (action === 'remove') return removeWebhook(dataDirectory, args.url)
 
@@ -174,12 +175,7 @@ async function waitUntilShared(
   isShared: (local: LocalWebhooks) => boolean,
   timeoutMs = sharingTimeoutMs,
 ): Promise<void> {
-  const isRunning = await connectCluster(dataDirectory)
-    .status()
-    .then(
-      () => true,
-      () => false,
-    )
+  const isRunning = await isShopRunning(dataDirectory)
   const isWaitOver = async () => {
     const local = await readLocalWebhooks(dataDirectory)
     return isShared(local) || local.isSharingDelayed

@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process'
 import { copyFileSync, existsSync, mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { booleanOption, defineCommand, projectRoot, requireSourceCheckout } from '@bazaar/terminal'
+import { booleanOption, CommandLineError, defineCommand, projectRoot, requireSourceCheckout } from '@bazaar/terminal'
 
 export const installCommand = defineCommand({
   meta: {
@@ -58,6 +58,9 @@ export function runInstaller(command: string, args: readonly string[]): number |
     stdio: ['ignore', target, target],
     encoding: 'utf8',
   })
+  if ((error as NodeJS.ErrnoException | undefined)?.code === 'ENOENT') {
+    throw new CommandLineError(`${command} isn't installed here; run this in a clone on a computer that has npm`)
+  }
   if (error !== undefined) throw error
 
   if (status !== 0) process.stderr.write(output.join(''))

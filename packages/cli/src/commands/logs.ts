@@ -1,13 +1,14 @@
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { connectCluster } from '@bazaar/cluster'
+import { connectCluster, describeService, findUnits } from '@bazaar/cluster'
 import { localFilePath, pathExists } from '@bazaar/data-directory'
-import { CommandLineError, dataOption, defineCommand, enterDataDirectory } from '@bazaar/terminal'
+import { CommandLineError, dataOption, defineCommand, enterDataDirectory, runProgram } from '@bazaar/terminal'
 import { findUnitByPid } from '../systemd/systemctl.ts'
 import { LogTail } from './log-tail.ts'
 
 const pollIntervalMs = 250
+const recentJournalLines = 100
 const logExtension = '.log'
 
 /** Matches the time in a process's JSON line, or at the start of a line from `bazaar up`. */
@@ -32,8 +33,11 @@ export const logsCommand = defineCommand({
   },
   async run({ args }) {
     const dataDirectory = enterDataDirectory(args.data)
+    const units = await findUnits(dataDirectory)
+    if (units !== null) return showJournal(selectLogs(units.processNames, args.name), args.follow)
+
     const logDirectory = localFilePath(dataDirectory, 'processLogs')
-    const names = selectLogs(logDirectory, args.name)
+    const names = selectLogs(listLogs(logDirectory), args.name)
 
     const logs = names.map(name => {
       const tail = new LogTail(join(logDirectory, name + logExtension))
@@ -58,12 +62,21 @@ function printNewLines(readers: readonly (() => LogLine[])[]): void {
   for (const { text } of lines.sort((a, b) => a.time.localeCompare(b.time))) console.log(text)
 }
 
-/** Returns the requested log's name, or all names if none was requested. */
-function selectLogs(logDirectory: string, requestedName: string | undefined): string[] {
+async function showJournal(processNames: readonly string[], follow: boolean): Promise<void> {
+  const units = processNames.map(name => `--unit=bazaar-${name}`)
+  const options = [`--lines=${recentJournalLines}`, follow ? '--follow' : '--no-pager']
+  process.exitCode = await runProgram('journalctl', [...units, ...options])
+}
+
+function listLogs(logDirectory: string): string[] {
   const files = pathExists(logDirectory) ? readdirSync(logDirectory).filter(file => file.endsWith(logExtension)) : []
   const names = files.map(file => file.slice(0, -logExtension.length)).sort()
   if (names.length === 0) throw new CommandLineError(`no logs found in ${logDirectory}`)
+  return names
+}
 
+/** Returns the requested log's name, or all names if none was requested. */
+function selectLogs(names: string[], requestedName: string | undefined): string[] {
   if (requestedName === undefined) return names
   if (names.includes(requestedName)) return [requestedName]
   throw new CommandLineError(`unknown log ${JSON.stringify(requestedName)}; available logs: ${names.join(', ')}`)
@@ -73,7 +86,7 @@ async function printJournalHint(dataDirectory: string): Promise<void> {
   const cluster = connectCluster(dataDirectory)
   const status = await cluster.status().catch(() => null)
   const unit = status === null ? null : findUnitByPid(status.pid)
-  if (unit !== null) console.error(`the output of bazaar up is in the journal: journalctl --unit ${unit}`)
+  if (unit !== null) console.error(`the output of bazaar up is in the journal: ${describeService(unit).logsCommand}`)
 }
 
 /** Returns a function that reads a log's new lines, each with its time and the prefix. */

@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import { formatShopCommand, nodeFilePath, readStoredReplicaCount } from '@bazaar/cluster'
+import { findInstallation, isShopRunning, nodeFilePath, readStoredReplicaCount } from '@bazaar/cluster'
 import { maxReplicas } from '@bazaar/contract'
 import { pathExists } from '@bazaar/data-directory'
 import {
@@ -39,8 +39,11 @@ export const recoverCommand = defineCommand({
 
     const replicas = resolveReplicaCount(dataDirectory, args.replicas)
     const exitCode = await runRecovery(dataDirectory, replicas, { acceptLoss: args.acceptLoss })
-    if (exitCode === exitCodes.ok) console.log(`start it with: ${formatShopCommand(dataDirectory, 'up')}`)
-    else process.exitCode = exitCodes.failed
+    const { startCommand, stopCommand } = await findInstallation(dataDirectory)
+    if (exitCode === exitCodes.ok) return console.log(`start it with: ${startCommand}`)
+
+    if (await isShopRunning(dataDirectory)) console.error(`stop it with: ${stopCommand}`)
+    process.exitCode = exitCodes.failed
   },
 })
 
@@ -50,7 +53,7 @@ function resolveReplicaCount(dataDirectory: string, option: string | undefined):
   const replicas = option === undefined ? storedCount : parseIntegerOption('replicas', option, 1, maxReplicas)
   if (replicas === null) {
     throw new CommandLineError(
-      `no state.json in ${dataDirectory} records the replica count; pass --replicas (bazaar up defaults to 3)`,
+      `no state.json in ${dataDirectory} records the replica count; pass --replicas (a shop has 3 by default)`,
     )
   }
   if (storedCount !== null && storedCount !== replicas) {

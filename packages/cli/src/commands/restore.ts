@@ -2,7 +2,13 @@ import { statSync } from 'node:fs'
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { hasStoreFiles, restoreSecrets } from '@bazaar/backup'
-import { ClusterError, formatShopCommand, prepareDataDirectory, rotateAdminToken } from '@bazaar/cluster'
+import {
+  ClusterError,
+  findInstallation,
+  formatShopCommand,
+  prepareDataDirectory,
+  rotateAdminToken,
+} from '@bazaar/cluster'
 import { isDateOrTimestamp, shopSettings } from '@bazaar/contract'
 import { localFilePath, saveLocation, unconfirmedLocation } from '@bazaar/data-directory'
 import {
@@ -127,8 +133,9 @@ async function restoreToDirectory(
     throw new ClusterError('DATA_NOT_WRITABLE', 'nothing was restored; fix the problem above, and try again')
   })
 
-  printSummary(messages, formatShopCommand(dataDirectory, 'up'))
-  if (request.source.stored !== null) {
+  const { kind, startCommand } = await findInstallation(dataDirectory)
+  printSummary(messages, startCommand)
+  if (kind === 'manual' && request.source.stored !== null) {
     console.log(`or on a new server: sudo ${formatShopCommand(dataDirectory, 'service install --domain DOMAIN')}`)
   }
 }
@@ -144,7 +151,7 @@ async function restoreToDatabase(
     restoreFilesForDatabase(await streamBackup(request, directory.path, target, ' to the database'), directory),
   )
 
-  printSummary(messages, `${startCommand} --database URL`)
+  printSummary(messages, startCommand)
 }
 
 async function restoreFilesForDatabase(
@@ -156,17 +163,25 @@ async function restoreFilesForDatabase(
   const { access, secrets } = trailer
   const hasLocalFiles = access?.isClosed || access?.tokens || secrets || needsStoreFiles || ownerToken
 
+  const installation = await findInstallation(dataDirectory)
+  const formatStart = (path: string, options = '') =>
+    ({
+      manual: `${formatShopCommand(path, `up${options}`)} --database URL`,
+      service: `sudo ${formatShopCommand(path, `service install${options}`)} --database URL`,
+      units: `${installation.startCommand} (it must be deployed with this database)`,
+    })[installation.kind]
+
   let startCommand: string
   if (!hasLocalFiles) {
     if (access === undefined) messages.push(legacyBackupWarning)
-    startCommand = formatShopCommand('NEW-DIR', 'up')
+    startCommand = formatStart('NEW-DIR')
   } else if (directory.hasShop) {
     const advice = 'copy any admin-token, tokens.json, hooks.json and store/ to the new directory yourself'
     messages.push(`${dataDirectory} already contains a shop; ${advice}`)
-    startCommand = formatShopCommand('NEW-DIR', 'up --orders token')
+    startCommand = formatStart('NEW-DIR', ' --orders token')
   } else {
     messages.push(...(await restoreLocalFiles(restored, await prepareDataDirectory(dataDirectory))))
-    startCommand = formatShopCommand(dataDirectory, 'up')
+    startCommand = formatStart(dataDirectory)
   }
 
   return { messages: [...messages, ...explainPause(restored)], startCommand }

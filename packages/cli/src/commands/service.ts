@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs'
-import { bazaarCommand } from '@bazaar/cluster'
+import { bazaarCommand, readIfPermitted } from '@bazaar/cluster'
 import { maxPort, toFlagName } from '@bazaar/contract'
 import {
   type ArgumentValues,
@@ -15,12 +15,7 @@ import {
 import { parseColumnOptions } from '../products/product-file.ts'
 import { printOwnerSignInLink } from '../sign-in/create-link.ts'
 import { readSiteDomain } from '../systemd/caddy.ts'
-import {
-  parseEnvironmentFile,
-  readIfPermitted,
-  serviceEnvironmentFile,
-  type Variables,
-} from '../systemd/environment-file.ts'
+import { parseEnvironmentFile, serviceEnvironmentFile, type Variables } from '../systemd/environment-file.ts'
 import { installService, type ServicePlan } from '../systemd/install-service.ts'
 import {
   applySettingChanges,
@@ -34,6 +29,7 @@ import {
 } from '../systemd/service-options.ts'
 import { readInstalledUnit, renderServiceUnit } from '../systemd/service-unit.ts'
 import { chooseServiceUser } from '../systemd/service-user.ts'
+import { assertNoUnits } from '../systemd/unit-guard.ts'
 import { resolveUpOptions, upCommand } from './up.ts'
 
 /** The unit sets these variables itself. The environment file has them only if someone has put them there. */
@@ -72,6 +68,7 @@ export const serviceCommand = defineCommand({
     }
 
     const plan = planService(args)
+    await assertNoUnits(plan.unit.dataDirectory, 'service install')
     await installService(plan)
     await printOwnerSignInLink(plan.unit.dataDirectory)
   },

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs'
 import { isAloneWithoutRecords, OrderClient } from '@bazaar/client'
-import { rotateAdminToken } from '@bazaar/cluster'
+import { findUnits, rotateAdminToken } from '@bazaar/cluster'
 import {
   BazaarError,
   getProcessNames,
@@ -8,6 +8,7 @@ import {
   maxReplicas,
   ownerTokenName,
   pollUntil,
+  shellQuote,
   type TokenPermission,
   tokenPermissions,
 } from '@bazaar/contract'
@@ -35,6 +36,7 @@ import {
   parseListOption,
   stringOption,
 } from '@bazaar/terminal'
+import { assertShopExists } from '../shop/shop-connection.ts'
 
 const actions = ['add', 'list', 'remove', 'renew'] as const
 
@@ -145,6 +147,14 @@ async function renewToken(dataDirectory: string, name: string, keepOld: string |
     keepOld === undefined ? 0 : parseDurationOption('keep-old', keepOld, maxGracePeriodSeconds * 1000)
   if (name !== ownerTokenName) return rotateToken(dataDirectory, name, Math.ceil(gracePeriodMs / 1000))
 
+  const parameter = (await findUnits(dataDirectory))?.tokenParameter
+  if (parameter) {
+    throw new CommandLineError(
+      `each boot takes the owner's token from the parameter ${parameter}; keep the old token for your existing ` +
+        'backups, run this on your own computer, and reboot the instance:\n' +
+        `aws ssm put-parameter --overwrite --type SecureString --name ${shellQuote(parameter)} --value "$(openssl rand -hex 32)"`,
+    )
+  }
   if (process.env.ADMIN_TOKEN) {
     throw new CommandLineError("the owner's token comes from ADMIN_TOKEN; restart the shop with a new value instead")
   }
@@ -163,6 +173,8 @@ function printToken(token: string): void {
 }
 
 async function formatTokenTable(dataDirectory: string): Promise<string> {
+  assertShopExists(dataDirectory, 'tokens')
+
   const [tokens, lastUsedByName] = await Promise.all([readTokens(dataDirectory), readTokenUsage(dataDirectory)])
   const ownerRow = [ownerTokenName, 'everything', '–', '–']
   const rows = tokens.map(({ name, may, since }) => {

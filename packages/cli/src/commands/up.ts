@@ -22,12 +22,13 @@ import { columnOption, loadColumnMappings, parseColumnOptions, saveColumnMapping
 import { checkBackupOption } from '../startup/backup-option.ts'
 import { isLoopback, printBannerWhenReady, printStartupBanner } from '../startup/banner.ts'
 import { isDetached, rotateDetachedLog, startDetached } from '../startup/detach.ts'
-import { checkEnvironmentVariables, warnAboutOldNode } from '../startup/environment.ts'
+import { checkEnvironmentVariables, warnAboutOldNode, warnAboutOtherOwner } from '../startup/environment.ts'
 import { createEventFormatter } from '../startup/event-formatter.ts'
 import { withDataDirectory } from '../startup/new-directory.ts'
 import { reportStartupProgress } from '../startup/progress.ts'
 import { readSeedFile } from '../startup/seed-file.ts'
 import { extendStartTimeout, notifyReady } from '../systemd/notify.ts'
+import { assertNoUnits } from '../systemd/unit-guard.ts'
 
 /** How many characters of output to buffer for a slow terminal. Beyond that, new log lines are dropped. */
 const maxBufferedOutput = 65_536
@@ -65,6 +66,10 @@ export const upCommand = defineCommand({
   async run({ args }) {
     checkEnvironmentVariables(Object.keys(process.env))
     const options = resolveUpOptions(args, process.env.ADMIN_TOKEN ?? '')
+
+    // systemd sets this variable for bazaar.service, which must keep starting even beside leftover units.
+    if (!process.env.NOTIFY_SOCKET) await assertNoUnits(options.data, 'up')
+    if (!isDetached) warnAboutOtherOwner(options.data)
 
     // Keep other users out of the shop's files and sockets. Child processes inherit the umask.
     process.umask(0o077)

@@ -29,6 +29,7 @@ import {
 } from '@bazaar/terminal'
 import { updateCaddyDropIn } from '../systemd/caddy-restart.ts'
 import { updateInstalledUnit } from '../systemd/service-unit.ts'
+import { assertNoUnits } from '../systemd/unit-guard.ts'
 import { exchangeBundles } from './exchange-bundles.ts'
 import { FormatLock } from './format-lock.ts'
 import { choosePnpm } from './install.ts'
@@ -59,7 +60,10 @@ export const upgradeCommand = defineCommand({
     ),
   },
   async run({ args }) {
-    const cluster = connectCluster(enterDataDirectory(args.data))
+    const dataDirectory = enterDataDirectory(args.data)
+    await assertNoUnits(dataDirectory, 'upgrade')
+
+    const cluster = connectCluster(dataDirectory)
     const status = await cluster.status()
     if (args.to !== undefined) {
       process.exitCode = await switchToVersion(args.to, status, args.close)

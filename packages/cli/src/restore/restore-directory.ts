@@ -1,6 +1,7 @@
 import { execFileSync } from 'node:child_process'
 import { readdirSync, rmdirSync, rmSync, statSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { readDeployedUnits, unitsInstallation } from '@bazaar/cluster'
 import { localFilePath, localFiles, pathExists } from '@bazaar/data-directory'
 import { CommandLineError } from '@bazaar/terminal'
 import { findInstalledUnit } from '../systemd/service-unit.ts'
@@ -27,9 +28,11 @@ export class RestoreDirectory {
     const shopFile = this.#findShopFile()
     if (shopFile === undefined) return
 
-    throw new CommandLineError(
-      `${this.path} already contains a shop (${shopFile}); choose another directory with --data`,
-    )
+    const advice =
+      readDeployedUnits(this.path) === null
+        ? 'choose another directory with --data'
+        : `to replace it, run ${unitsInstallation.stopCommand}, and move its order-* and catalog-* directories elsewhere`
+    throw new CommandLineError(`${this.path} already contains a shop (${shopFile}); ${advice}`)
   }
 
   removeStagedFiles(): void {

@@ -1,6 +1,13 @@
 import { BazaarClient, RetryingRequester } from '@bazaar/client'
-import { connectCluster, getOrCreateAdminToken, type SupervisorStatus } from '@bazaar/cluster'
+import {
+  ClusterError,
+  connectCluster,
+  getOrCreateAdminToken,
+  hasShopData,
+  type SupervisorStatus,
+} from '@bazaar/cluster'
 import { BazaarError, pollUntil, type ShopTimeZone } from '@bazaar/contract'
+import { localFilePath, pathExists } from '@bazaar/data-directory'
 import { enterDataDirectory } from '@bazaar/terminal'
 
 /** How long to retry a request. This is far longer than a restart or a leader election takes. */
@@ -30,6 +37,12 @@ export async function withShopConnection(
   } finally {
     await requester.close()
   }
+}
+
+/** Keeps a mistyped directory from looking like an empty shop. Tokens and webhooks can exist before the first start. */
+export function assertShopExists(dataDirectory: string, file: 'tokens' | 'webhooks'): void {
+  if (hasShopData(dataDirectory) || pathExists(localFilePath(dataDirectory, file))) return
+  throw new ClusterError('NOT_RUNNING', `no shop found in ${dataDirectory}; pass your shop's directory with --data`)
 }
 
 /** Fetches the shop's time zone, which may differ from the system time zone. */

@@ -1,4 +1,5 @@
 import { Requester, type RequestOptions } from '@bazaar/client'
+import { readDeployedUnits } from '@bazaar/cluster'
 import { type RouteResponse, type ShopInfo, shellQuote } from '@bazaar/contract'
 import { localFilePath } from '@bazaar/data-directory'
 
@@ -39,7 +40,8 @@ export function describePause(url: string, tokenExpression: string): string[] {
 
 /** A shell expression for the owner's token, which keeps the token itself out of the output. */
 export function formatTokenExpression(dataDirectory: string, isTokenFromEnv: boolean): string {
-  return isTokenFromEnv ? '$ADMIN_TOKEN' : `$(cat ${shellQuote(localFilePath(dataDirectory, 'ownerToken'))})`
+  const cat = readDeployedUnits(dataDirectory) === null ? 'cat' : 'sudo cat'
+  return isTokenFromEnv ? '$ADMIN_TOKEN' : `$(${cat} ${shellQuote(localFilePath(dataDirectory, 'ownerToken'))})`
 }
 
 export function formatCurl(url: string, tokenExpression: string | null, body: object): string {

@@ -2,7 +2,14 @@ import { once } from 'node:events'
 import { existsSync, fstatSync } from 'node:fs'
 import { connect } from 'node:tls'
 import { type Requester, RetryingRequester } from '@bazaar/client'
-import { ClusterError, connectCluster, formatShopCommand, getServiceName, type SupervisorStatus } from '@bazaar/cluster'
+import {
+  ClusterError,
+  connectCluster,
+  formatShopCommand,
+  getServiceName,
+  readDeployedUnits,
+  type SupervisorStatus,
+} from '@bazaar/cluster'
 import { BazaarError } from '@bazaar/contract'
 import { socketPath } from '@bazaar/data-directory'
 import { enterDataDirectory, formatErrorForTerminal } from '@bazaar/terminal'
@@ -56,6 +63,7 @@ export async function createLocalSignInLink(
     networkUrl: address,
     certificateUrl: needsCertificateUrl ? await findCertificateUrl(status.url) : undefined,
     isInContainer: containerMarkers.some(marker => existsSync(marker)),
+    isDeployed: readDeployedUnits(status.data) !== null,
     isOverSsh: process.env.SSH_CONNECTION !== undefined,
   })
 

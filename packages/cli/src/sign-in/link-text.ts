@@ -23,6 +23,8 @@ export interface ShopLocation {
   certificateUrl?: string | undefined
   isInContainer?: boolean
   isOverSsh?: boolean
+  /** True if systemd units run the shop. An EC2 instance knows only its private IP address. */
+  isDeployed?: boolean
 }
 
 const plainHttpWarning =
@@ -43,6 +45,9 @@ export function buildSignInLink(code: string, location: ShopLocation): SignInLin
 
   if (usesPublishedPort) {
     notes.push(`If the container's port is published elsewhere, replace ${host} in the link, or set BAZAAR_PUBLIC_URL.`)
+  }
+  if (location.isDeployed && knownUrl === undefined) {
+    notes.push("On AWS, replace the IP address in the link with the shop's public one, which the deployment printed.")
   }
   if (isOverSsh && isLocalOnly && knownUrl === undefined && port !== '') {
     notes.push(`Only this server can reach the shop. From your computer, connect with: ssh -L ${port}:${host} SERVER`)

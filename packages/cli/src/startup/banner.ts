@@ -1,5 +1,5 @@
 import { FrontendClient, getNetworkUrls } from '@bazaar/client'
-import { type Cluster, type ClusterSettings, formatShopCommand } from '@bazaar/cluster'
+import { type Cluster, type ClusterSettings, describeService, formatShopCommand } from '@bazaar/cluster'
 import { maxGracePeriodSeconds, pollUntil } from '@bazaar/contract'
 import type { SkippedProduct } from '@bazaar/products'
 import { describePause, fetchShopSummary, formatCurl, formatTokenExpression } from '../shop/shop-summary.ts'
@@ -58,7 +58,7 @@ export function isLoopback(host: string): boolean {
 
 function describeHowToStop(dataDirectory: string): string {
   const unit = findUnitByPid(process.pid)
-  if (unit !== null) return `systemctl stop ${unit}`
+  if (unit !== null) return describeService(unit).stopCommand
   return isDetached ? formatShopCommand(dataDirectory, 'down') : 'Ctrl-C'
 }
 

@@ -1,4 +1,6 @@
+import { statSync } from 'node:fs'
 import { shopSettings, toEnvVarName } from '@bazaar/contract'
+import { pathExists } from '@bazaar/data-directory'
 import { CommandLineError, isWithinEditDistance } from '@bazaar/terminal'
 
 /** Variables that belong to other commands or to Kubernetes, so `bazaar up` doesn't warn about them. */
@@ -13,6 +15,13 @@ export function warnAboutOldNode(version: string): void {
   const major = Number.parseInt(version, 10)
   if (major >= oldestMaintainedNode) return
   console.log(`  note:  Node.js ${major} gets no more security fixes; upgrade to Node.js 24`)
+}
+
+export function warnAboutOtherOwner(dataDirectory: string): void {
+  if (process.getuid?.() !== 0 || !pathExists(dataDirectory) || statSync(dataDirectory).uid === 0) return
+  console.error(
+    `bazaar: ${dataDirectory} belongs to another user, who won't be able to read the files that root creates there`,
+  )
 }
 
 /**

@@ -1,9 +1,8 @@
 /** Makes systemd restart a crashed Caddy, for as long as Caddy serves the shop. */
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
-import { formatShopCommand } from '@bazaar/cluster'
+import { formatShopCommand, readIfPermitted } from '@bazaar/cluster'
 import { readSiteDomain } from './caddy.ts'
-import { readIfPermitted } from './environment-file.ts'
 import { findInstalledUnit } from './service-unit.ts'
 import { runSystemctl } from './systemctl.ts'
 

@@ -1,6 +1,3 @@
-/** The service's root-only environment file, in the format of `EnvironmentFile=` in systemd.exec(5). */
-import { readFileSync } from 'node:fs'
-
 export const serviceEnvironmentFile = '/etc/bazaar.env'
 
 /** Variables by name. In a set of changes, an empty value removes the variable. */
@@ -13,17 +10,6 @@ const assignmentPattern = new RegExp(
   String.raw`^[ \t]*(\w+)[ \t]*=[ \t]*((?:(?:${quotedPart})[ \t]*)*)((?:\\[^]|[^\\\n])*)\n?`,
   'gm',
 )
-
-/** Returns an empty string if the file is missing, or if this user may not read it. */
-export function readIfPermitted(path: string): string {
-  try {
-    return readFileSync(path, 'utf8')
-  } catch (error) {
-    const { code } = error as NodeJS.ErrnoException
-    if (code === 'ENOENT' || code === 'EACCES') return ''
-    throw error
-  }
-}
 
 /** Returns the variables as systemd reads them: the last assignment wins. */
 export function parseEnvironmentFile(text: string): Variables {

@@ -1,5 +1,13 @@
 /** Installs the service and its Caddy site. If a step fails, the previous configuration is put back. */
-import { ClusterError, connectCluster, formatShopCommand, listReplicaDirectories } from '@bazaar/cluster'
+import {
+  ClusterError,
+  connectCluster,
+  describeService,
+  formatShopCommand,
+  listReplicaDirectories,
+  readIfPermitted,
+  serviceUnitPath,
+} from '@bazaar/cluster'
 import type { ColumnOverrides } from '@bazaar/products'
 import { enterDataDirectory, formatErrorForTerminal } from '@bazaar/terminal'
 import { saveColumnMappings } from '../products/product-file.ts'
@@ -14,8 +22,8 @@ import {
 } from './caddy.ts'
 import { installCaddyDropIn, removeCaddyDropIn } from './caddy-restart.ts'
 import { ConfigChanges } from './config-changes.ts'
-import { readIfPermitted, serviceEnvironmentFile, updateEnvironmentFile, type Variables } from './environment-file.ts'
-import { type InstalledUnit, renderServiceUnit, type ServiceUnitOptions, serviceUnitPath } from './service-unit.ts'
+import { serviceEnvironmentFile, updateEnvironmentFile, type Variables } from './environment-file.ts'
+import { type InstalledUnit, renderServiceUnit, type ServiceUnitOptions } from './service-unit.ts'
 import { assertServiceCanRead, handOverDataDirectory, prepareBackupDirectory } from './service-user.ts'
 import { findUnitByPid, isUnitActive, runSystemctl, startUnit } from './systemctl.ts'
 
@@ -68,7 +76,7 @@ export async function installService(plan: ServicePlan): Promise<void> {
   if (domain !== '') installCaddyDropIn()
   else if (savedDomain !== '') removeCaddyDropIn()
 
-  console.log('the shop is running as bazaar.service; view its logs with: sudo journalctl -u bazaar')
+  console.log(`the shop is running as bazaar.service; view its logs with: ${describeService().logsCommand}`)
   if (domain !== '') await reportCertificate(domain)
 }
 

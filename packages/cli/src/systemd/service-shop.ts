@@ -1,11 +1,17 @@
 /** Lets commands find the shop of the installed service, so that none of them advises starting a second one. */
 import { accessSync, constants } from 'node:fs'
 import { resolve } from 'node:path'
-import { bazaarCommand, ClusterError, formatShopCommand, listReplicaDirectories } from '@bazaar/cluster'
+import {
+  bazaarCommand,
+  ClusterError,
+  formatShopCommand,
+  listReplicaDirectories,
+  readDeployedUnits,
+  readIfPermitted,
+} from '@bazaar/cluster'
 import { type CommandDefinition, CommandLineError, dataOption } from '@bazaar/terminal'
-import { parseEnvironmentFile, readIfPermitted, serviceEnvironmentFile } from './environment-file.ts'
+import { parseEnvironmentFile, serviceEnvironmentFile } from './environment-file.ts'
 import { readInstalledUnit } from './service-unit.ts'
-import { readUnitProperty } from './systemctl.ts'
 
 /** Wraps a command that acts on an existing shop. Without `--data` or a shop in ./data, it uses the service's shop. */
 export function withServiceShop(command: CommandDefinition, argv: readonly string[]): CommandDefinition {
@@ -15,11 +21,15 @@ export function withServiceShop(command: CommandDefinition, argv: readonly strin
     ...command,
     async run({ args }) {
       // With --url, the command is for another shop, which must not get this one's token.
-      const serviceDirectory = args.url === undefined ? readInstalledUnit()?.dataDirectory : undefined
+      if (command.args.url?.type === 'string' && args.url !== undefined) return command.run({ args })
+
+      const requested = resolve(args.data as string)
+      if (readDeployedUnits(requested) !== null) assertPermitted(requested, command.meta.name)
+
+      const serviceDirectory = readInstalledUnit()?.dataDirectory
       if (serviceDirectory === undefined) return command.run({ args })
 
       const isDefault = !process.env[dataOption.data.variable] && !argv.some(arg => /^--data(?:=|$)/.test(arg))
-      const requested = resolve(args.data as string)
       const isRedirected = isDefault && requested !== serviceDirectory && !hasShop(requested)
       const isService = isRedirected || requested === serviceDirectory
 
@@ -30,8 +40,7 @@ export function withServiceShop(command: CommandDefinition, argv: readonly strin
         await command.run({ args: isRedirected ? { ...args, data: serviceDirectory } : args })
       } catch (error) {
         if (!(error instanceof ClusterError) || error.reason !== 'NOT_RUNNING') throw error
-        if (isService) throw new ClusterError('NOT_RUNNING', explainStoppedService(serviceDirectory))
-        if (!isDefault) throw error
+        if (isService || !isDefault) throw error
 
         const advice = `for the shop of bazaar.service, run: ${formatShopCommand(serviceDirectory, command.meta.name)}`
         throw new ClusterError('NOT_RUNNING', `no shop is running in ${requested}; ${advice}`)
@@ -53,19 +62,16 @@ function isForbidden(directory: string): boolean {
   }
 }
 
+function assertPermitted(directory: string, commandName: string): void {
+  if (!isForbidden(directory)) return
+  throw new CommandLineError(
+    `the shop in ${directory} belongs to another user; use sudo ${bazaarCommand} ${commandName}`,
+  )
+}
+
 function prepareForServiceShop(directory: string, commandName: string): void {
-  if (isForbidden(directory)) {
-    const command = `sudo ${bazaarCommand} ${commandName}`
-    throw new CommandLineError(`the shop of bazaar.service in ${directory} belongs to another user; use ${command}`)
-  }
+  assertPermitted(directory, commandName)
 
   const { ADMIN_TOKEN: token } = parseEnvironmentFile(readIfPermitted(serviceEnvironmentFile))
   if (token) process.env.ADMIN_TOKEN ||= token
-}
-
-function explainStoppedService(directory: string): string {
-  const shop = `the shop of bazaar.service in ${directory}`
-  return readUnitProperty('bazaar', 'ActiveState') === 'activating'
-    ? `${shop} is starting, or fails to start; view its logs with: sudo journalctl -u bazaar`
-    : `${shop} isn't running; start it with: sudo systemctl start bazaar`
 }

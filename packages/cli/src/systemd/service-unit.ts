@@ -3,19 +3,16 @@
 import { execFileSync } from 'node:child_process'
 import { existsSync, realpathSync, writeFileSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
-import { formatShopCommand } from '@bazaar/cluster'
+import { formatShopCommand, readServiceUnit, readUnitVariable, unescapeUnitValue } from '@bazaar/cluster'
 import { shellQuote } from '@bazaar/contract'
 import { cliEntryPoint, projectRoot } from '@bazaar/terminal'
-import { readIfPermitted, serviceEnvironmentFile } from './environment-file.ts'
-import { readUnitProperty } from './systemctl.ts'
+import { serviceEnvironmentFile } from './environment-file.ts'
 import {
   hardeningDirectives,
   quoteUnitValue,
   renderBackupDirectoryDirectives,
   renderCapabilityDirectives,
 } from './units.ts'
-
-export const serviceUnitPath = '/etc/systemd/system/bazaar.service'
 
 /** What the unit itself says. It's world-readable, so all other options are in the environment file. */
 export interface ServiceUnitOptions {
@@ -35,10 +32,7 @@ export interface InstalledUnit extends ServiceUnitOptions {
 
 /** Returns the installed unit and the options it was written with, or null if there is none. */
 export function readInstalledUnit(): InstalledUnit | null {
-  // Without D-Bus, only root can ask systemd.
-  const path = readUnitProperty('bazaar', 'FragmentPath') || serviceUnitPath
-  // Older releases left the unit's mode to root's umask, so other users may be unable to read it.
-  const text = readIfPermitted(path)
+  const { path, text } = readServiceUnit()
   const options = parseServiceUnit(text)
 
   return options && { ...options, path, text }
@@ -52,7 +46,7 @@ export function findInstalledUnit(dataDirectory: string): InstalledUnit | null {
 
 /** Reads the options back from a unit that this release or an older one wrote. */
 export function parseServiceUnit(text: string): ServiceUnitOptions | null {
-  const dataDirectory = /"BAZAAR_DATA=((?:\\.|[^"\\])*)"/.exec(text)?.[1]
+  const dataDirectory = readUnitVariable(text, 'BAZAAR_DATA')
   if (dataDirectory === undefined) return null
 
   const [, host = '', port, user = 'root'] = / BAZAAR_HOST=(\S+) BAZAAR_PORT=(\d+).*^User=(\S+)/ms.exec(text) ?? []
@@ -60,7 +54,7 @@ export function parseServiceUnit(text: string): ServiceUnitOptions | null {
 
   return {
     user,
-    dataDirectory: unescapeUnitValue(dataDirectory),
+    dataDirectory,
     host,
     port: Number(port),
     isClassroom: /^ExecStart=.* up --class$/m.test(text),
@@ -161,8 +155,4 @@ function findStableNodePath(): string {
   const isCurrentNode = (path: string) => existsSync(path) && realpathSync(path) === realpathSync(process.execPath)
 
   return directories.map(directory => join(directory, 'node')).find(isCurrentNode) ?? process.execPath
-}
-
-function unescapeUnitValue(text: string): string {
-  return text.replace(/\\(.)/g, '$1').replaceAll('%%', '%')
 }

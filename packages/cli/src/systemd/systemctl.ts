@@ -1,15 +1,9 @@
 import { spawnSync } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
-import { ClusterError } from '@bazaar/cluster'
+import { ClusterError, readUnitProperty } from '@bazaar/cluster'
 
 /** How many lines of the journal to show when a unit fails to start. */
 const maxJournalLines = 30
-
-/** Reads one property of a systemd unit. Returns an empty string if systemd isn't installed. */
-export function readUnitProperty(unit: string, property: string): string {
-  const { stdout } = spawnSync('systemctl', ['show', `--property=${property}`, '--value', unit], { encoding: 'utf8' })
-  return stdout?.trim() ?? ''
-}
 
 /** Returns the systemd service whose main process is `pid`, or null if systemd didn't start that process. */
 export function findUnitByPid(pid: number): string | null {

@@ -1,6 +1,7 @@
 /** The units of a deployed shop, where systemd supervises each process directly. */
 import { isAbsolute } from 'node:path'
 import { getServiceName, type ProcessSpec } from '@bazaar/cluster'
+import { lostLogExitCode } from '@bazaar/data-directory'
 
 export interface SystemdUnitOptions {
   dataDirectory: string
@@ -27,6 +28,10 @@ const frontendMemoryLimits = { high: '28%', max: '33%' }
  * Without CAP_SYS_NICE, `setpriority` can only lower a priority.
  */
 const backupDirectives = 'SystemCallFilter=setpriority\nOOMPolicy=continue\n'
+
+const stopOrderDirectives = `# The frontend stops first, because it needs this process to finish its last requests.
+Before=bazaar-frontend-1.service
+`
 
 const targetUnit = 'bazaar.target'
 
@@ -65,7 +70,7 @@ function renderProcessUnit({ name, entry, env }: ProcessSpec, options: SystemdUn
 Description=Bazaar: ${name}
 PartOf=${targetUnit}
 After=network.target
-# Without the data volume, the process would write to the empty mount point.
+${isFrontend ? '' : stopOrderDirectives}# Without the data volume, the process would write to the empty mount point.
 RequiresMountsFor=${dataDirectory}
 ConditionPathIsMountPoint=${dataDirectory}
 # Always restart, no matter how often the process dies.
@@ -79,6 +84,7 @@ User=${user}
 WorkingDirectory=${dataDirectory}
 Restart=always
 RestartSec=200ms
+RestartPreventExitStatus=${lostLogExitCode}
 TimeoutStopSec=10s
 # Log to the console too, so that \`bazaar deploy logs\` works even if no one can log in to the instance.
 StandardOutput=journal+console

@@ -6,7 +6,7 @@ export const maxBackupAgeMs = 2 * dayMs
 /** For a shop that has something to lose. `noticedAt` is when this server first knew that it does. */
 export function getBackupAlerts(lastBackupAt: number | null, noticedAt: number, now: number): Alert[] {
   const kind = 'backup-missing'
-  const fix = 'Set up nightly backups under Settings > Backups in the admin, or start the shop with --backup-to.'
+  const fix = 'Set up nightly backups under Settings > Backups in the admin (see docs/operations/backups.md).'
 
   if (lastBackupAt === null) {
     const since = new Date(noticedAt).toISOString()

@@ -29,7 +29,7 @@ const lockedMessage =
   "The store is closed, because its Stripe API key was saved with a different owner's token. Enter the key again in Settings."
 
 const openOrderingMessage =
-  'Anyone on the network can order your products without paying. Restart the shop with --orders token, or open an online store.'
+  'Anyone on the network can order your products without paying. Open an online store, or set the option --orders token (see docs/operations/run.md#set-an-option).'
 
 const sampleNames = new Set(sampleProducts.map(({ name }) => name))
 

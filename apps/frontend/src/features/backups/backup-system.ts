@@ -107,7 +107,7 @@ export class BackupSystem {
 
     const destinations = await this.#destinations.list()
     if (destinations.length === 0) {
-      const fix = 'enter a bucket in Settings > Backups, or start the shop with --backup-to'
+      const fix = 'enter a bucket in Settings > Backups, or set the option --backup-to'
       throw new BazaarError('WRONG_STATE', `backups have no destination; ${fix}`)
     }
 

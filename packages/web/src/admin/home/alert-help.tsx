@@ -32,10 +32,22 @@ export function AlertHelp({ alert }: { alert: Alert }) {
   )
 }
 
+/** The admin doesn't know how the shop was installed, so it names no command. */
+const ShopOption = ({ text }: { text: string }) => (
+  <>
+    <code class="command">{text}</code>
+    <p class="quiet">
+      {t(
+        'For the steps on your kind of server, including AWS, see <code>docs/operations/run.md#set-an-option</code> in Bazaar’s repository or installed package.',
+      )}
+    </p>
+  </>
+)
+
 const OpenOrderingHelp = () => (
   <>
-    <p>{t('To accept orders only from your staff and integrations, restart the shop with this option:')}</p>
-    <code class="command">bazaar up --orders token</code>
+    <p>{t('To accept orders only from your staff and integrations, set this option:')}</p>
+    <ShopOption text="--orders token" />
     <p>{t('Opening an online store also closes ordering. Customers then have to pay through Stripe.')}</p>
     <DialogActions onCancel={close}>
       <ButtonLink variant="primary" href={buildHref('home', 'setup')} label={t('Open an online store')} />
@@ -49,8 +61,8 @@ function PublicUrlHelp() {
 
   return (
     <>
-      <p>{t('Restart the shop with the URL that your customers use:')}</p>
-      <code class="command">bazaar up --public-url {url}</code>
+      <p>{t('Set this option to the URL that your customers use:')}</p>
+      <ShopOption text={`--public-url ${url}`} />
       <DialogActions onCancel={close} />
     </>
   )
@@ -60,8 +72,8 @@ const TrustProxyHelp = () => (
   <>
     <p>{t('Have your proxy pass on each customer’s IP address. Caddy already does. In nginx, add this line:')}</p>
     <code class="command">proxy_set_header X-Forwarded-For $remote_addr;</code>
-    <p>{t('Then restart the shop with your proxy’s IP address. For a proxy on the same server:')}</p>
-    <code class="command">bazaar up --trust-proxy 127.0.0.1</code>
+    <p>{t('Then set this option to your proxy’s IP address. For a proxy on the same server:')}</p>
+    <ShopOption text="--trust-proxy 127.0.0.1" />
     <DialogActions onCancel={close} />
   </>
 )

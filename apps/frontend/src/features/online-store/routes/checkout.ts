@@ -248,6 +248,6 @@ function requireReturnUrl(
   const isBehindProxy = publicUrl.base === null && proxyWatch.observeRejectedReturn(request, requested ?? '')
   if (!isBehindProxy) throw new BazaarError('INVALID', problem)
 
-  const fix = 'if a proxy serves the shop at that URL, restart the shop with --public-url'
+  const fix = 'if a proxy serves the shop at that URL, set the option --public-url'
   throw new BazaarError('INVALID', `${problem}; ${fix}`, { cause: 'public-url' })
 }

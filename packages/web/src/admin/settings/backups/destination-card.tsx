@@ -40,7 +40,7 @@ export function DestinationCard({ destination, onEdit }: DestinationCardProps) {
           hint={
             bucket
               ? bucket.endpoint || 'Amazon S3'
-              : t('To change this, restart the shop with a different --backup-to value.')
+              : t('To change this, set the option --backup-to to a different value.')
           }
         >
           {bucket && <Button variant="link" onClick={onEdit} label={t('Edit')} />}

@@ -1,0 +1,79 @@
+/** Knows how a shop is started, stopped, and logged, so that no message advises starting a second one. */
+import { hasListener, pathExists, socketPath } from '@bazaar/data-directory'
+import { controlSocketName, listReplicaDirectories, nodeFilePath } from './data-directory.ts'
+import { formatShopCommand } from './shell.ts'
+import {
+  type DeployedUnits,
+  namesDataDirectory,
+  readDeployedUnits,
+  readServiceUnit,
+  readUnitProperty,
+} from './unit-files.ts'
+
+export interface Installation {
+  /** Started by hand with `up`, by a service that runs `up`, or by one systemd unit for each process. */
+  kind: 'manual' | 'service' | 'units'
+  startCommand: string
+  stopCommand: string
+  logsCommand: string
+}
+
+export const unitsInstallation: Installation = {
+  kind: 'units',
+  startCommand: 'sudo systemctl start bazaar.target',
+  // With only the target, systemctl would return before the processes have stopped.
+  stopCommand: "sudo systemctl stop bazaar.target 'bazaar-*'",
+  logsCommand: "sudo journalctl -u 'bazaar-*'",
+}
+
+export async function findInstallation(dataDir: string): Promise<Installation> {
+  if ((await findUnits(dataDir)) !== null) return unitsInstallation
+  if (namesDataDirectory(readServiceUnit().text, dataDir)) return describeService()
+
+  return {
+    kind: 'manual',
+    startCommand: formatShopCommand(dataDir, 'up'),
+    stopCommand: formatShopCommand(dataDir, 'down'),
+    logsCommand: formatShopCommand(dataDir, 'logs'),
+  }
+}
+
+export function describeService(unit = 'bazaar'): Installation {
+  return {
+    kind: 'service',
+    startCommand: `sudo systemctl start ${unit}`,
+    stopCommand: `sudo systemctl stop ${unit}`,
+    logsCommand: `sudo journalctl -u ${unit}`,
+  }
+}
+
+/** Returns the units that run this data directory. If a supervisor runs it, any units are leftovers and don't count. */
+export async function findUnits(dataDir: string): Promise<DeployedUnits | null> {
+  const units = readDeployedUnits(dataDir)
+  if (units === null) return null
+
+  const hasSupervisor = await hasListener(socketPath(dataDir, controlSocketName)).catch(error => {
+    // A user who may not enter the directory still needs advice.
+    if (error.code !== 'EACCES') throw error
+  })
+  return hasSupervisor ? null : units
+}
+
+export function hasShopData(dataDir: string): boolean {
+  return pathExists(dataDir) && (pathExists(nodeFilePath(dataDir)) || listReplicaDirectories(dataDir).length > 0)
+}
+
+/** Says that the shop isn't running, and what to do about it. */
+export async function explainStoppedShop(dataDir: string): Promise<string> {
+  const { kind, startCommand, logsCommand } = await findInstallation(dataDir)
+  if (kind === 'service' && readUnitProperty('bazaar', 'ActiveState') === 'activating') {
+    return `the shop in ${dataDir} is starting, or fails to start; view its logs with: ${logsCommand}`
+  }
+  if (kind !== 'manual') return `the shop in ${dataDir} isn't running; start it with: ${startCommand}`
+
+  // In a directory without a shop's data, `up` would create a second shop instead of starting the user's own.
+  const advice = hasShopData(dataDir)
+    ? `start it with: ${startCommand}`
+    : "there's no shop data there, so pass your shop's directory with --data"
+  return `no shop is running in ${dataDir}; ${advice}`
+}

@@ -1,0 +1,80 @@
+/** Reads the systemd units that `bazaar service install` and `bazaar deploy units` have written. */
+import { spawnSync } from 'node:child_process'
+import { readFileSync, realpathSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { buildFrontendUrl } from './public-port.ts'
+
+export const unitDirectory = '/etc/systemd/system'
+export const serviceUnitPath = join(unitDirectory, 'bazaar.service')
+
+/** A shop whose processes each have a unit, as on AWS. */
+export interface DeployedUnits {
+  url: string
+  processNames: string[]
+  /** The SSM parameter from which each boot takes the owner's token, if there is one. */
+  tokenParameter: string | undefined
+}
+
+/** Returns null unless the units of `deploy units` name this data directory. */
+export function readDeployedUnits(dataDir: string): DeployedUnits | null {
+  const frontendUnit = readIfPermitted(join(unitDirectory, 'bazaar-frontend-1.service'))
+  if (!namesDataDirectory(frontendUnit, dataDir)) return null
+
+  const read = (variable: string) => readUnitVariable(frontendUnit, variable)
+  // After --replicas is lowered, the surplus unit files remain. Only the target lists the current processes.
+  const target = readIfPermitted(join(unitDirectory, 'bazaar.target'))
+
+  return {
+    url: buildFrontendUrl(read('BAZAAR_HOST') ?? '', Number(read('BAZAAR_PORT')), Boolean(read('BAZAAR_TLS_CERT'))),
+    processNames: target.match(/(?<=bazaar-)\w+-\d+(?=\.service)/g) ?? [],
+    tokenParameter: read('ADMIN_TOKEN_PARAMETER'),
+  }
+}
+
+/** The text is empty if no service is installed. */
+export function readServiceUnit(): { path: string; text: string } {
+  // Without D-Bus, only root can ask systemd.
+  const path = readUnitProperty('bazaar', 'FragmentPath') || serviceUnitPath
+  // Older releases left the unit's mode to root's umask, so other users may be unable to read it.
+  return { path, text: readIfPermitted(path) }
+}
+
+export function namesDataDirectory(unitText: string, dataDir: string): boolean {
+  const named = readUnitVariable(unitText, 'BAZAAR_DATA')
+  return named !== undefined && followLinks(named) === followLinks(dataDir)
+}
+
+export function readUnitVariable(unitText: string, variable: string): string | undefined {
+  const value = new RegExp(String.raw`"${variable}=((?:\\.|[^"\\])*)"`).exec(unitText)?.[1]
+  return value && unescapeUnitValue(value)
+}
+
+export function unescapeUnitValue(text: string): string {
+  return text.replace(/\\(.)/g, '$1').replaceAll('%%', '%')
+}
+
+/** Reads one property of a systemd unit. Returns an empty string if systemd isn't installed. */
+export function readUnitProperty(unit: string, property: string): string {
+  const { stdout } = spawnSync('systemctl', ['show', `--property=${property}`, '--value', unit], { encoding: 'utf8' })
+  return stdout?.trim() ?? ''
+}
+
+/** Returns an empty string if the file is missing, or if this user may not read it. */
+export function readIfPermitted(path: string): string {
+  try {
+    return readFileSync(path, 'utf8')
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException
+    if (code === 'ENOENT' || code === 'EACCES') return ''
+    throw error
+  }
+}
+
+/** A path that is missing or forbidden is only made absolute. */
+function followLinks(path: string): string {
+  try {
+    return realpathSync(path)
+  } catch {
+    return resolve(path)
+  }
+}

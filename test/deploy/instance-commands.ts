@@ -1,0 +1,123 @@
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import type { Test } from 'tap'
+import { assertShape } from '../support/assert-shape.ts'
+import type { MockEc2Instance } from '../support/deploy/mock-ec2-instance.ts'
+import { repoRoot } from '../support/exec.ts'
+import { waitFor } from '../support/wait.ts'
+
+const start = 'systemctl start bazaar.target'
+const stop = "systemctl stop bazaar.target 'bazaar-*'"
+const startAdvice = /with: sudo systemctl start bazaar\.target\n/
+const stopAdvice = /sudo systemctl stop bazaar\.target 'bazaar-\*'/
+
+/** These start their own shops, or work on a clone. */
+const commandsWithoutShop = ['bench', 'chaos', 'install', 'test']
+
+/** What each command does beside the running shop, in this order. */
+const expectations: [commandLine: string, status: number, output: RegExp][] = [
+  ['status', 0, /^http:\/\/127\.0\.0\.1:80 {2}order-\d leads {2}\/var\/lib\/bazaar\n/],
+  ['logs order-2', 0, /^(?!.*bazaar-order-1\[).*bazaar-order-2\[\d+\]: /s],
+  ['logs order-9', 2, /available logs: order-1, order-2, order-3, catalog-1, frontend-1\n/],
+  ['login', 0, /replace the IP address.*\/shop#code=[\w-]+\n$/s],
+  ['orders', 0, /Shopper/],
+  ['products export /var/lib/bazaar/products.csv', 0, /products\.csv/],
+  ['history Whale', 0, /\b99\b/],
+  ['sales', 0, /Whale/],
+  ['clock', 0, /today is /],
+  ['token add packer --may orders', 0, /^[\w-]{32,}\n$/],
+  ['token renew admin', 2, /from the parameter owner; .*\naws ssm put-parameter --overwrite .*--name owner /],
+  ['hooks add http://127.0.0.1:9/ --yes', 0, /^whsec_\S+\n$/],
+  ['hooks remove http://127.0.0.1:9/', 0, /^removed after position \d+\n$/],
+  ['backup /root/shop.copy', 0, /orders backed up to /],
+  ['kill catalog-1 --hold', 0, /start it again with: sudo bazaar start catalog-1 /],
+  ['kill catalog-1', 1, /can't kill catalog-1, because it is down/],
+  ['start catalog-1', 0, /^catalog-1 started\n$/],
+  ['start', 2, /to start the shop, use: sudo systemctl start bazaar\.target\n/],
+  ['pause leader', 0, /^order-\d paused\n$/],
+  ['resume leader', 0, /^order-\d resumed\n$/],
+  ['restart', 0, /^(order-\d restarted\n){3}catalog-1 restarted\nfrontend-1 restarted\n$/],
+  ['up --orders token', 2, startAdvice],
+  ['up --data /proc/self/root/var/lib/bazaar/', 2, startAdvice],
+  ['service install', 2, startAdvice],
+  ['down', 2, stopAdvice],
+  ['upgrade', 2, /bazaar deploy update COMMIT\n.*remove them with: sudo systemctl disable /],
+  ['recover', 1, stopAdvice],
+  ['restore /root/shop.copy', 2, stopAdvice],
+  ['deploy status', 2, /run this in a clone/],
+]
+
+function createShell(instance: MockEc2Instance) {
+  const run = async (script: string) => {
+    const text = await instance.exec('bash', '-c', `cd /tmp; (${script}) 2>&1; printf '%3d' $?`)
+    return { status: Number(text.slice(-3)), output: text.slice(0, -3) }
+  }
+  const waitForSuccess = (script: string) => waitFor(script, async () => (await run(script)).status === 0)
+  return { run, waitForSuccess, waitUntilReady: () => waitForSuccess('curl -fs http://127.0.0.1/ready') }
+}
+
+export async function testCommands(t: Test, instance: MockEc2Instance): Promise<void> {
+  const { run, waitUntilReady } = createShell(instance)
+
+  const source = readFileSync(join(repoRoot, 'packages/cli/src/main.ts'), 'utf8')
+  const [table] = /^const commands\b.*?^\}/ms.exec(source)
+  const tried = new Set(expectations.map(([commandLine]) => commandLine.split(' ')[0]))
+  t.strictSame([...tried, ...commandsWithoutShop].sort(), [...table.match(/(?<=^ {2})\w+(?=:)/gm), 'deploy'].sort())
+
+  for (const [commandLine, status, output] of expectations) {
+    assertShape(t, await run(`bazaar ${commandLine}`), { status, output }, commandLine)
+  }
+
+  assertShape(t, await run('runuser -u nobody bazaar status'), { status: 2, output: /use sudo bazaar status\n$/ })
+  t.strictSame(await run('find /var/lib/bazaar ! -user bazaar'), { status: 0, output: '' })
+  await waitUntilReady()
+  t.match((await run('bazaar status')).output, 'anyone can order')
+}
+
+export async function testStoppedShop(t: Test, instance: MockEc2Instance): Promise<void> {
+  const { run, waitUntilReady } = createShell(instance)
+
+  // The order's body arrives only once systemd has begun to stop the frontend.
+  const body = '{"name":"Whale","quantity":1}'
+  const slowOrder = await run(String.raw`
+    exec 3<>/dev/tcp/127.0.0.1/80
+    printf 'POST /orders HTTP/1.1\r\nhost: 127.0.0.1\r\ncontent-type: application/json\r\n' >&3
+    printf 'expect: 100-continue\r\ncontent-length: ${body.length}\r\n\r\n' >&3
+    read -r <&3
+    ${stop} &
+    while systemctl is-active --quiet bazaar-frontend-1; do :; done
+    systemctl is-active bazaar-order-{1,2,3} bazaar-catalog-1
+    printf '${body}' >&3
+    cat <&3
+    wait`)
+  t.match(slowOrder.output, /^(active\n){4}\s*HTTP\/1\.1 200 /)
+
+  for (const [command, status] of Object.entries({ status: 1, 'kill leader': 1, 'backup -': 1, recover: 0 })) {
+    assertShape(t, await run(`bazaar ${command}`), { status, output: startAdvice }, command)
+  }
+
+  // An older release would have started this supervisor without the variable.
+  await instance.exec(
+    'sh',
+    '-c',
+    'cd /tmp; NOTIFY_SOCKET=/none runuser -u bazaar -- bazaar up -d --port 8082 --restock off',
+  )
+  assertShape(t, await run('bazaar status'), { status: 0, output: /^http:\/\/127\.0\.0\.1:8082 / })
+  t.strictSame(await run('bazaar down'), { status: 0, output: 'stopped\n' }, 'a live supervisor wins over the units')
+
+  await run(start)
+  await waitUntilReady()
+}
+
+export async function testLostLog(t: Test, instance: MockEc2Instance): Promise<void> {
+  const { run, waitForSuccess, waitUntilReady } = createShell(instance)
+
+  await run(`${stop}; mkdir /root/lost; mv /var/lib/bazaar/order-? /root/lost; ${start}`)
+  for (const id of [1, 2, 3]) await waitForSuccess(`systemctl is-failed bazaar-order-${id}`)
+  t.match((await run('bazaar status')).output, /^order-1: no replica has the order log anymore/m)
+
+  // One replica stays without its directory, and copies the log from the others.
+  await run(`${stop}; mv /root/lost/order-[12] /var/lib/bazaar; ${start}`)
+  await waitUntilReady()
+  await waitForSuccess("bazaar status | grep -E '^order-3 +up +follower'")
+}
