@@ -158,7 +158,7 @@ t.test('a failed first deployment unmounts its volume, but a later one keeps the
   t.match((await instance.boot(broken)).calls, /systemctl stop .*\numount \S+\/data\n$/s)
 
   await instance.boot(working)
-  t.notMatch((await instance.boot(broken)).calls, /stop|umount/)
+  t.match((await instance.boot(broken)).calls, /\nsystemctl start bazaar\.target\n$/)
 })
 
 t.test("the order log keeps its format until CloudFormation can't roll back anymore", async t => {

@@ -53,7 +53,6 @@ export const hooksCommand = defineCommand({
   async run({ args }) {
     const action = parseAction(args.action ?? 'list', ['list', 'add', 'resume', 'remove'])
     const dataDirectory = enterDataDirectory(args.data)
-    if (action !== 'add') assertShopExists(dataDirectory, 'webhooks')
     if (action === 'list') return listWebhooks(dataDirectory)
     if (action === 'remove') return removeWebhook(dataDirectory, args.url)
 
@@ -82,6 +81,8 @@ function formatWebhookUrl(url: string): string {
 }
 
 async function listWebhooks(dataDirectory: string): Promise<void> {
+  assertShopExists(dataDirectory, 'webhooks')
+
   const pause = await findShopPause(dataDirectory)
   const { webhooks, locked } = await readLocalWebhooks(dataDirectory)
   const lines = [...webhooks.map(describeWebhook), ...locked.map(describeLockedWebhook)]
