@@ -47,16 +47,21 @@ export function describeService(unit = 'bazaar'): Installation {
   }
 }
 
-/** Returns the units that run this data directory. If a supervisor runs it, any units are leftovers and don't count. */
+/** Returns the units that run this data directory, or null. Leftover units don't count. */
 export async function findUnits(dataDir: string): Promise<DeployedUnits | null> {
   const units = readDeployedUnits(dataDir)
   if (units === null) return null
 
-  const hasSupervisor = await hasListener(socketPath(dataDir, controlSocketName)).catch(error => {
-    // A user who may not enter the directory still needs advice.
-    if (error.code !== 'EACCES') throw error
-  })
-  return hasSupervisor ? null : units
+  const isListening = (name: string) =>
+    hasListener(socketPath(dataDir, name)).catch(error => {
+      // A user who may not enter the directory still needs advice.
+      if (error.code !== 'EACCES') throw error
+    })
+  if (await isListening(controlSocketName)) return null
+  if (!namesDataDirectory(readServiceUnit().text, dataDir)) return units
+
+  // Older releases let bazaar.service take over the directory. That service must still be able to start.
+  return (await Promise.all(units.processNames.map(isListening))).includes(true) ? units : null
 }
 
 export function hasShopData(dataDir: string): boolean {

@@ -15,6 +15,7 @@ import { explainStoppedShop } from './installation.ts'
 import type { ManagedProcess, ProcessState } from './managed-process.ts'
 import { readProcStat } from './startup-timeout.ts'
 import { fetchProcessStatus } from './status.ts'
+import { getServiceName } from './topology.ts'
 import type { DeployedUnits } from './unit-files.ts'
 
 type UnitProcess = Pick<ManagedProcess, 'name' | 'pid' | 'state'>
@@ -35,15 +36,19 @@ export function connectUnits(dataDir: string, { url, processNames }: DeployedUni
     throw new ClusterError('NOT_RUNNING', await explainStoppedShop(dataDir))
   }
 
-  const fetchStatus = (process: UnitProcess) => {
-    const startProblem = process.state === 'down' ? findLostLogProblem(dataDir, process.name) : null
-    return fetchProcessStatus(dataDir, { ...process, startProblem })
+  const status = async () => {
+    const processes = await Promise.all((await listProcesses()).map(process => fetchProcessStatus(dataDir, process)))
+    const replicas = processes.filter(({ name }) => getServiceName(name) === 'order')
+    if (replicas.every(({ lastIndex }) => !lastIndex)) {
+      for (const replica of replicas) replica.trouble ??= findLostLogProblem(dataDir)
+    }
+    return { processes }
   }
 
   return createGroupControl(
     { url, data: dataDir, pid: Number.NaN },
     {
-      status: async () => ({ processes: await Promise.all((await listProcesses()).map(fetchStatus)) }),
+      status,
       async runAction(action, name, keepDown) {
         const { state } =
           (await listProcesses()).find(process => process.name === name) ?? throwUnknownProcess(name, processNames)

@@ -11,6 +11,7 @@ export const serviceUnitPath = join(unitDirectory, 'bazaar.service')
 export interface DeployedUnits {
   url: string
   processNames: string[]
+  usesDatabase: boolean
   /** The SSM parameter from which each boot takes the owner's token, if there is one. */
   tokenParameter: string | undefined
 }
@@ -27,6 +28,7 @@ export function readDeployedUnits(dataDir: string): DeployedUnits | null {
   return {
     url: buildFrontendUrl(read('BAZAAR_HOST') ?? '', Number(read('BAZAAR_PORT')), Boolean(read('BAZAAR_TLS_CERT'))),
     processNames: target.match(/(?<=bazaar-)\w+-\d+(?=\.service)/g) ?? [],
+    usesDatabase: /^EnvironmentFile=/m.test(readIfPermitted(join(unitDirectory, 'bazaar-order-1.service'))),
     tokenParameter: read('ADMIN_TOKEN_PARAMETER'),
   }
 }

@@ -62,7 +62,7 @@ export const localFiles = {
   lastBackup: { path: 'last-copy', isSecret: false, isBackedUp: false },
   /** The last time that this server's clock showed, by which a restart notices a jump. */
   clock: { path: 'clock.json', isSecret: false, isBackedUp: false },
-  startMarkers: { path: '.order-*.started', isSecret: false, isBackedUp: false },
+  startMarker: { path: '.started', isSecret: false, isBackedUp: false },
   keepFormat: { path: 'keep-format', isSecret: false, isBackedUp: false },
   /** What `restore` has read so far. It is moved into place once the whole backup has proved intact. */
   restoreStaging: { path: 'restoring', isSecret: false, isBackedUp: false },

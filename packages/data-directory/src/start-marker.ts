@@ -1,31 +1,41 @@
-/** Under systemd units, no supervisor remembers that a replica had a log, so a marker file does. */
+/** Under systemd units, no supervisor remembers that the shop had a log, so a marker file does. */
 import { statSync } from 'node:fs'
+import { open, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { getProcessNames, maxReplicas } from '@bazaar/contract'
-import { pathExists, writeFileAtomic } from './files.ts'
+import { pathExists, syncDirectory } from './files.ts'
+import { localFilePath } from './local-files.ts'
 
 /** A replica exits with this status (`EX_CONFIG`) if every log is lost. systemd then doesn't restart it. */
 export const lostLogExitCode = 78
 
-/** The marker is hidden and outside the replica's directory, so that it outlasts `rm -r *`. */
-const markerPath = (dataDirectory: string, name: string): string => join(dataDirectory, `.${name}.started`)
+const firstEntryPollIntervalMs = 100
 
-/** Call this once the replica's log file exists. */
+/** The marker is hidden and outside the replicas' directories, so that it outlasts `rm -r *`. */
+const markerPath = (dataDirectory: string): string => localFilePath(dataDirectory, 'startMarker')
+const logPath = (dataDirectory: string, name: string): string => join(dataDirectory, name, 'log.jsonl')
+const hasEntries = (path: string): boolean => (statSync(path, { throwIfNoEntry: false })?.size ?? 0) > 0
+
+/** Saves the marker once this replica's log has an entry. */
 export async function saveStartMarker(dataDirectory: string, name: string): Promise<void> {
-  const path = markerPath(dataDirectory, name)
-  if (!pathExists(path)) await writeFileAtomic(path, '')
+  const path = logPath(dataDirectory, name)
+  while (!hasEntries(path)) await sleep(firstEntryPollIntervalMs, undefined, { ref: false })
+
+  // After a power failure, the marker must not exist without that entry.
+  const log = await open(path)
+  await log.sync().finally(() => log.close())
+  await writeFile(markerPath(dataDirectory), '')
+  await syncDirectory(dataDirectory)
 }
 
-/** If a replica has lost its log and no other has one to copy, starting it would begin an empty shop. Else null. */
-export function findLostLogProblem(dataDirectory: string, name: string): string | null {
-  const getLogSize = (replica: string) =>
-    statSync(join(dataDirectory, replica, 'log.jsonl'), { throwIfNoEntry: false })?.size
-
-  const hasLostLog = pathExists(markerPath(dataDirectory, name)) && getLogSize(name) === undefined
-  if (!hasLostLog || getProcessNames('order', maxReplicas).some(getLogSize)) return null
+/** Returns a message if the shop once had a log, and no replica's directory has one now. Otherwise, returns null. */
+export function findLostLogProblem(dataDirectory: string): string | null {
+  const logPaths = getProcessNames('order', maxReplicas).map(name => logPath(dataDirectory, name))
+  if (!pathExists(markerPath(dataDirectory)) || logPaths.some(hasEntries)) return null
 
   return (
     'no replica has the order log anymore, so the shop stays closed; stop it, and put their directories back or ' +
-    `restore a backup (see docs/operations/aws.md); to begin an empty shop, delete ${markerPath(dataDirectory, 'order-*')}`
+    `run: sudo bazaar restore BACKUP; to begin an empty shop instead, delete ${markerPath(dataDirectory)}`
   )
 }

@@ -1,7 +1,8 @@
-import { accessSync, constants, statSync, writeFileSync } from 'node:fs'
+import { accessSync, constants, lstatSync, statSync, writeFileSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { detectReplicaCount } from '@bazaar/cluster'
 import { parseDurationMs, redactUrl, toFlagName } from '@bazaar/contract'
+import { chownToDirectoryOwner } from '@bazaar/data-directory'
 import { CommandLineError } from './command.ts'
 import { suggestName } from './suggestion.ts'
 
@@ -135,8 +136,12 @@ function assertWritable(file: string): void {
 /** Writes to a file, or to stdout if `file` is `-`. Pass `mode` 0o600 to make a new file private. */
 export function writeOutput(file: string, content: string | Uint8Array, mode = 0o666): void {
   try {
-    if (file === '-') process.stdout.write(content)
-    else writeFileSync(file, content, { mode })
+    if (file === '-') return void process.stdout.write(content)
+
+    const isNew = lstatSync(file, { throwIfNoEntry: false }) === undefined
+    writeFileSync(file, content, { mode })
+    // Some file systems don't track ownership.
+    if (isNew) chownToDirectoryOwner(file).catch(() => {})
   } catch (error) {
     throwWriteError(file, error)
   }

@@ -94,6 +94,7 @@ export class MockEc2Instance {
     await this.#container.createDisk('/var/cache/bazaar/pnpm')
     // Ubuntu's image has no Node.js.
     await this.#container.hideFile('/usr/bin/node')
+    await this.#container.hideFile('/usr/bin/npx')
     this.#disk = await DataDisk.create(this.#path('data.img'))
   }
 

@@ -73,7 +73,7 @@ async function resolvePublicHost(url: string): Promise<LookupAddress[]> {
   if (privateAddress === undefined) return all
 
   const problem = `${new URL(url).hostname} is on this server's private network`
-  throw new DestinationError('private-address', `${problem}; use a public endpoint, or start the shop with --backup-to`)
+  throw new DestinationError('private-address', `${problem}; use a public endpoint, or set the option --backup-to`)
 }
 
 async function collectResponse(body: AsyncIterable<Buffer>): Promise<Uint8Array> {

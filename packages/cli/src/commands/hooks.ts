@@ -94,7 +94,7 @@ async function listWebhooks(dataDirectory: string): Promise<void> {
 function describeLockedWebhook({ id, after }: LocalWebhooks['locked'][number]): string {
   return [
     `${id}: locked after position ${after}, because its URL and secret were encrypted with another owner's token`,
-    '  Start the shop with that token in ADMIN_TOKEN, or replace the webhook:',
+    '  Start the shop with that token in ADMIN_TOKEN (on AWS, see --admin-token), or replace the webhook:',
     `    bazaar hooks add URL --after ${after}`,
     `    bazaar hooks remove ${id}`,
   ].join('\n')

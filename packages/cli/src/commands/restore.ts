@@ -5,6 +5,7 @@ import { hasStoreFiles, restoreSecrets } from '@bazaar/backup'
 import {
   ClusterError,
   findInstallation,
+  findUnits,
   formatShopCommand,
   prepareDataDirectory,
   rotateAdminToken,
@@ -65,7 +66,13 @@ export const restoreCommand = defineCommand({
     if (since !== undefined) validateArchiveDate(since)
 
     const { replicas, database } = parseSettingOptions(restoreSettings, args)
-    const directory = new RestoreDirectory(resolveDataDirectory(args.data))
+    const dataDirectory = resolveDataDirectory(args.data)
+    const units = await findUnits(dataDirectory)
+    if (units?.usesDatabase && database === '') {
+      throw new CommandLineError(`the shop in ${dataDirectory} keeps its orders in a database; pass --database`)
+    }
+
+    const directory = new RestoreDirectory(dataDirectory, { hasUnits: units !== null })
     if (database === '') directory.assertNoShop()
 
     const source = await resolveRestoreSource(args.file)

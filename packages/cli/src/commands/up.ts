@@ -65,10 +65,9 @@ export const upCommand = defineCommand({
   args: upArguments,
   async run({ args }) {
     checkEnvironmentVariables(Object.keys(process.env))
-    const options = resolveUpOptions(args, process.env.ADMIN_TOKEN ?? '')
+    await assertNoUnits(chooseDataDirectory(args), 'up')
 
-    // systemd sets this variable for bazaar.service, which must keep starting even beside leftover units.
-    if (!process.env.NOTIFY_SOCKET) await assertNoUnits(options.data, 'up')
+    const options = resolveUpOptions(args, process.env.ADMIN_TOKEN ?? '')
     if (!isDetached) warnAboutOtherOwner(options.data)
 
     // Keep other users out of the shop's files and sockets. Child processes inherit the umask.
@@ -100,10 +99,13 @@ export const upCommand = defineCommand({
   },
 })
 
+function chooseDataDirectory(args: ArgumentValues<typeof upArguments>): string {
+  return resolveDataDirectory(args.data ?? (args.class ? defaultClassroomDirectory : dataOption.data.default))
+}
+
 export function resolveUpOptions(args: ArgumentValues<typeof upArguments>, adminToken: string) {
   const isClassroom = args.class
-  const defaultDirectory = isClassroom ? defaultClassroomDirectory : dataOption.data.default
-  const dataDirectory = resolveDataDirectory(args.data ?? defaultDirectory)
+  const dataDirectory = chooseDataDirectory(args)
 
   // Students connect from their phones, so a classroom shop listens on all interfaces.
   const defaultHost = isClassroom ? '0.0.0.0' : undefined

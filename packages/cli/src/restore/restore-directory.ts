@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process'
 import { readdirSync, rmdirSync, rmSync, statSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { readDeployedUnits, unitsInstallation } from '@bazaar/cluster'
+import { unitsInstallation } from '@bazaar/cluster'
 import { localFilePath, localFiles, pathExists } from '@bazaar/data-directory'
 import { CommandLineError } from '@bazaar/terminal'
 import { findInstalledUnit } from '../systemd/service-unit.ts'
@@ -9,12 +9,14 @@ import { findInstalledUnit } from '../systemd/service-unit.ts'
 /** The data directory of a restore. It remembers what was there before, so that a failure leaves nothing behind. */
 export class RestoreDirectory {
   readonly path: string
+  readonly #hasUnits: boolean
   /** Null if the directory didn't exist. */
   readonly #existingFiles: readonly string[] | null
   /** The directory and its parents, as far as they didn't exist. */
   readonly #missingDirectories: string[] = []
 
-  constructor(path: string) {
+  constructor(path: string, { hasUnits = false } = {}) {
+    this.#hasUnits = hasUnits
     this.path = path
     this.#existingFiles = isDirectory(path) ? readdirSync(path) : null
     for (let parent = path; !pathExists(parent); parent = dirname(parent)) this.#missingDirectories.push(parent)
@@ -28,10 +30,9 @@ export class RestoreDirectory {
     const shopFile = this.#findShopFile()
     if (shopFile === undefined) return
 
-    const advice =
-      readDeployedUnits(this.path) === null
-        ? 'choose another directory with --data'
-        : `to replace it, run ${unitsInstallation.stopCommand}, and move its order-* and catalog-* directories elsewhere`
+    const advice = this.#hasUnits
+      ? `to replace it, run ${unitsInstallation.stopCommand}, and move its order-* and catalog-* directories elsewhere`
+      : 'choose another directory with --data'
     throw new CommandLineError(`${this.path} already contains a shop (${shopFile}); ${advice}`)
   }
 

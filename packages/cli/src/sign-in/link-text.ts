@@ -23,7 +23,7 @@ export interface ShopLocation {
   certificateUrl?: string | undefined
   isInContainer?: boolean
   isOverSsh?: boolean
-  /** True if systemd units run the shop. An EC2 instance knows only its private IP address. */
+  /** True if systemd units run the shop, as on EC2, where `networkUrl` has only the private IP address. */
   isDeployed?: boolean
 }
 

@@ -1,3 +1,5 @@
+/** The service's root-only environment file, in the format of `EnvironmentFile=` in systemd.exec(5). */
+
 export const serviceEnvironmentFile = '/etc/bazaar.env'
 
 /** Variables by name. In a set of changes, an empty value removes the variable. */

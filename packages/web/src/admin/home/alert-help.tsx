@@ -9,6 +9,7 @@ import { storeInfo } from '../state/store-info.ts'
 import { Button, ButtonLink } from '../ui/button.tsx'
 import { Dialog, DialogActions } from '../ui/dialog.tsx'
 import { ErrorAlert } from '../ui/form.tsx'
+import { ShopOption } from '../ui/shop-option.tsx'
 import { showToast } from '../ui/toast-state.ts'
 import { describeAlert } from './alert-wording.ts'
 
@@ -31,18 +32,6 @@ export function AlertHelp({ alert }: { alert: Alert }) {
     </Dialog>
   )
 }
-
-/** The admin doesn't know how the shop was installed, so it names no command. */
-const ShopOption = ({ text }: { text: string }) => (
-  <>
-    <code class="command">{text}</code>
-    <p class="quiet">
-      {t(
-        'For the steps on your kind of server, including AWS, see <code>docs/operations/run.md#set-an-option</code> in Bazaar’s repository or installed package.',
-      )}
-    </p>
-  </>
-)
 
 const OpenOrderingHelp = () => (
   <>
