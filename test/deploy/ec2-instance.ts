@@ -219,6 +219,9 @@ export async function testEc2Instance(t: Test, image: BaseImage, directory: stri
       /start the shop with: sudo systemctl start bazaar\.target\n$/,
     )
     await waitUntilReady()
+
+    // The first order may be from before the log had timestamps, and then counts as old.
+    placedOrders.shift()
     t.strictSame(await fetchPlacedOrders(), placedOrders)
     t.equal(await instance.exec('find', '/var/lib/bazaar', '!', '-user', 'bazaar'), '')
   })

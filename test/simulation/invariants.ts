@@ -19,7 +19,7 @@ export function checkInvariants(world: World, history: History): void {
   if (!monotonicReads.ok) throw new Violation(`I7: ${monotonicReads.explanation}`)
 }
 
-/** I3: every replica's stock, reserved units, and sales totals match the log. */
+/** I3: every replica's stock, shortages, reserved units, and sales totals match the log. */
 function checkLedgers(log: readonly LogEntry[], { probes }: World): void {
   const expected = computeExpectedTotals(log)
 
@@ -31,7 +31,7 @@ function checkLedgers(log: readonly LogEntry[], { probes }: World): void {
 
     for (const { name } of expected.products) {
       const oldest = probe.getStockHistory(name).at(-1)
-      if (oldest === undefined || oldest.quantity !== oldest.change) {
+      if (oldest === undefined || oldest.quantity !== oldest.change || oldest.shortageChange || oldest.shortage) {
         throw new Violation(`I3: the history of ${name} at ${replica} begins with ${JSON.stringify(oldest)}`)
       }
     }
@@ -57,7 +57,8 @@ function computeExpectedTotals(log: readonly LogEntry[]) {
     refunded += (after.refunded ?? 0) - (before?.refunded ?? 0)
   }
 
-  const products = [...shop.products].flatMap(([name, { price, quantity, isInactive, perCustomer }]) => {
+  const products = [...shop.products].flatMap(([name, { price, balance, isInactive, perCustomer }]) => {
+    const quantity = Math.max(0, balance)
     return isInactive ? [] : [{ name, price, quantity, ...(perCustomer !== null && { perCustomer }) }]
   })
   const reserved = shop.orders
@@ -65,7 +66,9 @@ function computeExpectedTotals(log: readonly LogEntry[]) {
     .flatMap(({ lines }) => lines)
     .reduce((sum, { quantity }) => sum + quantity, 0)
 
-  return { products, reserved, charged: toCents(charged), refunded: toCents(refunded) }
+  const shortages = products.map(({ name }) => Math.max(0, -shop.products.get(name).balance))
+
+  return { products, shortages, reserved, charged: toCents(charged), refunded: toCents(refunded) }
 }
 
 function readTotals(probe: ReplicaProbe) {
@@ -75,6 +78,7 @@ function readTotals(probe: ReplicaProbe) {
 
   return {
     products: probe.products(),
+    shortages: probe.products().map(({ name }) => probe.getStockHistory(name)[0]?.shortage ?? 0),
     reserved: probe.reservedUnits(),
     charged: toCents(sumAmounts([...sales, ...adjustments])),
     refunded: toCents(sumAmounts(pages.map(page => page.refunded))),

@@ -180,7 +180,11 @@ export class Shopper {
     if (random.chance(0.5)) return { type: 'product', key: this.#nextKey(), name, price: 1 + random.nextInt(100) }
 
     const quantity = 1 + random.nextInt(5)
-    if (random.chance(0.7)) return { type: 'stock', key: this.#nextKey(), name, quantity }
+    if (random.chance(0.6)) return { type: 'stock', key: this.#nextKey(), name, quantity }
+
+    // A count that misses many units leaves the open orders short.
+    if (quantity > 2)
+      return { type: 'stock', key: this.#nextKey(), name, quantity: -(quantity ** 2), counted: 0, allowShortage: true }
     return { type: 'stock', key: this.#nextKey(), name, quantity: -quantity, reason: 'damaged' }
   }
 

@@ -1,5 +1,6 @@
 import {
   BazaarError,
+  type CatalogPage,
   type Clock,
   type FullListOptions,
   LineCursor,
@@ -11,7 +12,7 @@ import {
   type Timer,
 } from '@bazaar/contract'
 import type { ChangeFeed } from './change-feed.ts'
-import type { ProductPage, ProductStore } from './product-store.ts'
+import type { ProductStore } from './product-store.ts'
 
 /**
  * Serves product lookups. Each lookup names a log index, and waits until the catalog has applied the log up to that
@@ -63,14 +64,17 @@ export class Catalog {
   }
 
   /** Returns a page of products. First waits for the log to reach `index`; throws `NO_QUORUM` on timeout. */
-  async page({ index, ...options }: ProductPageOptions): Promise<{ index: number } & ProductPage> {
+  async page({ index, ...options }: ProductPageOptions): Promise<CatalogPage> {
     await this.#waitForIndex(index)
 
     const page = this.products.page(options)
     if (page === null) {
       throw new BazaarError('INVALID', `after must be the name of a product, got ${JSON.stringify(options.after)}`)
     }
-    return { index: this.products.appliedIndex, ...page }
+
+    const data = page.data.map(({ shortage, corrections, counts, ...product }) => product)
+    const stock = page.data.map(({ shortage, corrections, counts }) => ({ shortage, corrections, counts }))
+    return { index: this.products.appliedIndex, data, next: page.next, ...(options.forStaff && { stock }) }
   }
 
   /** Applies log lines to the products, skipping empty lines (heartbeats). Throws at the first corrupt line. */

@@ -104,3 +104,20 @@ t.test('the model reports units that appear or vanish, and entries out of sequen
 
   assertShape(t, findViolations(buildLog(...setupEvents).toSpliced(2, 1)), [/doesn't continue from index 2/])
 })
+
+t.test('only a count creates a shortage, and an open order fills it even without restocking', async t => {
+  const check = (...events) => findViolations(buildLog([...setupEvents, held, ...events])).join()
+  const { quantity } = setupEvents.find(({ name, quantity }) => name === 'Tux' && quantity > 0)
+  const count = { type: 'stock', name: 'Tux', quantity: 1 - quantity, counted: 1, shortage: 1, key: 'count' }
+  const cancel = restocked => ({
+    ...cancelled,
+    change: { state: 'cancelled', restock: false },
+    lines: [buildLine('Tux', 2, restocked), buildLine('Kite', 1, 0)],
+  })
+
+  t.equal(check(count, cancel(1)), '')
+  t.match(check(count, cancel(0)), 'changes the stock of Tux by 0, not 1')
+  t.match(check(count, cancel(2)), 'changes the stock of Tux by 2, not 1')
+  t.match(check({ ...count, counted: undefined }), 'Tux has -1 units in stock')
+  t.match(check({ ...count, shortage: 2 }), 'Tux has -1 units in stock')
+})

@@ -2,7 +2,7 @@ import type { OrderDetails } from '@bazaar/contract'
 import type { ShopResponse } from '../test-shop.ts'
 import { assertSame, type Comparison } from './checks/comparison.ts'
 import { acceptOrder, checkOrder } from './checks/orders.ts'
-import { checkProduct, showProduct } from './checks/products.ts'
+import { checkProduct, showProduct, showWithOnHand } from './checks/products.ts'
 import type { Operation, Sender } from './operations.ts'
 import { Plan } from './rules/plan.ts'
 import { omit } from './values.ts'
@@ -67,6 +67,7 @@ export class CheckedClient {
       const eventCount = model.events.length
       plan.commit(sender.by)
       if (plan.order) acceptOrder(plan, await this.#completeOrder(response.data))
+      else if (request.body?.allowShortage) assertSame('the count', response.data, showWithOnHand(model, plan.product))
       else if (plan.product.isActive) assertSame('the product', response.data, showProduct(plan.product))
 
       // A request that changes nothing uses its key only if the shop gives the order a new version for it.

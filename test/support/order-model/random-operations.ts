@@ -28,7 +28,7 @@ const weights = {
   putProduct: 7,
   deactivate: 1,
   adjustStock: 6,
-  countStock: 2,
+  countStock: 4,
   buyOne: 7,
   sellBack: 2,
   orderCart: 16,
@@ -89,11 +89,13 @@ class RandomOperations {
   countStock(): Operation {
     const dice = this.#dice
     const product = this.#model.products.get(dice.pick(skus))
-    const seen = this.#model.countOnHand(product)
+    const seen = Math.max(0, this.#model.countOnHand(product) + dice.pick([0, 0, 2]))
     return createProductChange(correctStock, 'POST', product.name, {
       seen,
-      counted: Math.max(0, seen + dice.integer(-4, 3)),
-      ifCorrections: dice.maybe(0.5, Math.max(0, product.corrections - dice.integer(0, 1))),
+      counted: Math.max(0, seen + dice.integer(-4, 3) - dice.pick([0, product.quantity])),
+      allowShortage: dice.maybe(0.7, true),
+      ifCounts: dice.maybe(0.3, Math.max(0, product.counts - dice.integer(0, 1))),
+      ifCorrections: dice.maybe(0.3, Math.max(0, product.corrections - dice.integer(0, 1))),
     })
   }
 

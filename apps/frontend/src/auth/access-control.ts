@@ -334,7 +334,7 @@ export class AccessControl {
     if (requirement === 'orders unless ordering is public') return this.ordersRequireToken ? ['orders'] : []
     if (requirement === 'orders or stock unless ordering is public')
       return this.ordersRequireToken ? ['orders', 'stock'] : []
-    return [requirement]
+    return requirement === 'stock, or orders for a count' ? ['stock', 'orders'] : [requirement]
   }
 
   #authenticate(request: Pick<FastifyRequest, 'headers'>): Caller | undefined {

@@ -59,11 +59,11 @@ async function appendOrders({ logFile, ledger }: Replica, orderCount: number): P
 
   for (let count = 0; count < orderCount; count++) {
     const name = productNames[count % productNames.length] as string
-    const { price, quantity } = ledger.product(name) as { price: number; quantity: number }
+    const { price, balance } = ledger.product(name) as { price: number; balance: number }
     const number = ledger.orderCount + 1
     const at = ledger.format >= logFormats.timestamps ? Date.now() : undefined
 
-    if (quantity < restockThreshold)
+    if (balance < restockThreshold)
       appendEvent({ type: 'stock', name, quantity: restockQuantity, at, key: randomUUID() })
     appendEvent({ type: 'buy', number, name, quantity: 1, price, at, key: randomUUID() })
     if (count % entriesPerFlush === 0) await logFile.flush()

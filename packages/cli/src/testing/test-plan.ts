@@ -44,6 +44,7 @@ const quickFiles = [
   'test/api/client-methods.test.ts',
   'test/api/error-advice.test.ts',
   'test/api/order-model.test.ts',
+  'test/api/shortages.test.ts',
   'test/cluster/orders.test.ts',
   'test/repo/assert-shape.test.ts',
   'test/repo/build-memory.test.ts',

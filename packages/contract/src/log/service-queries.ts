@@ -5,6 +5,7 @@
  */
 import Type, { type Static, type TObject } from 'typebox'
 import { strictObject } from '../api/fields.ts'
+import type { Product } from '../api/product.ts'
 import { bodyIdPattern } from './records.ts'
 
 /** A value for every parameter of a query. `undefined` leaves an optional parameter out. */
@@ -57,6 +58,14 @@ export type FullListOptions = Pick<CatalogListOptions, 'index' | 'forStaff'>
 
 /** Selects a page of products. */
 export type ProductPageOptions = CatalogListOptions & { limit: number }
+
+export interface CatalogPage {
+  index: number
+  data: Product[]
+  next: string | null
+  /** More staff members for each product. If they were in `data`, a frontend of version 1.8 would cache them as public. */
+  stock?: Pick<Product, 'shortage' | 'corrections' | 'counts'>[]
+}
 
 export function formatCatalogListQuery(options: CatalogListOptions): string {
   return formatQuery(CatalogListQuery, {

@@ -68,6 +68,8 @@ function parseLatestProducts(stream: string) {
   return Object.fromEntries(events.map(event => [event.name, omit(event, 'index')]))
 }
 
-function showWithOnHand(model: Model, product: Product) {
-  return { ...showProduct(product), onShelf: model.countOnHand(product) }
+export function showWithOnHand(model: Model, product: Product) {
+  const { shortage, corrections, counts } = product
+  const onShelf = Math.max(0, model.countOnHand(product))
+  return { ...showProduct(product), onShelf, shortage: shortage || undefined, corrections, counts }
 }

@@ -24,13 +24,14 @@ export function checkViews(database: Database, model: Model): void {
   // Unlike the API's history, the view also has a price in the rows of orders.
   const histories = selectByProduct(
     database,
-    `name, what, change, quantity, CASE WHEN number IS NULL THEN price END AS price, number AS order, reason, by
+    `name, what, change, quantity, CASE WHEN number IS NULL THEN price END AS price, number AS order, reason, by,
+     nullif(shortage, 0) AS shortage, nullif(shortage_change, 0) AS "shortageChange"
      FROM stock_history ORDER BY index DESC`,
   )
 
   for (const [name, product] of model.products) {
     const { perCustomer, ...columns } = showProduct(product)
-    const row = { ...columns, on_sale: product.isActive, per_customer: perCustomer }
+    const row = { ...columns, on_sale: product.isActive, per_customer: perCustomer, shortage: product.shortage }
     assertSame(`${name} in the view stock`, stock.get(name), [row])
 
     const history = showHistory(product).map(move => ({ name, ...move }))

@@ -31,6 +31,7 @@ export class Plan {
 
   commit(by?: Caller): void {
     const { products, orders, sales, payments } = this.model
+    const onHandBefore = new Map([...products].map(([name, product]) => [name, this.model.countOnHand(product)]))
     if (this.product) products.set(this.product.name, this.product)
     if (this.order) orders[this.order.number - 1] = this.order
     sales.push(...this.sales)
@@ -38,8 +39,28 @@ export class Plan {
 
     for (const { name, ...move } of this.moves) {
       const product = products.get(name)
-      product.quantity += move.change
-      product.history.unshift({ ...move, quantity: product.quantity, by: by === 'owner' ? undefined : by })
+
+      // Arriving units fill the shortage first, and leaving units are taken from the available ones first.
+      const shortageChange =
+        move.change > 0 ? -Math.min(move.change, product.shortage) : Math.max(0, -move.change - product.quantity)
+      const change = move.change + shortageChange
+      product.quantity += change
+      product.shortage += shortageChange
+
+      const shortages = { shortage: product.shortage || undefined, shortageChange: shortageChange || undefined }
+      product.history.unshift({
+        ...move,
+        change,
+        quantity: product.quantity,
+        ...shortages,
+        by: by === 'owner' ? undefined : by,
+      })
+    }
+
+    for (const [name, before] of onHandBefore) {
+      const after = this.model.countOnHand(products.get(name))
+      const isCounted = this.moves.some(move => move.name === name && move.what === 'counted')
+      if (isCounted || (after !== before && Math.min(before, after) < 0)) products.get(name).counts++
     }
   }
 }

@@ -10,12 +10,14 @@ export interface Product {
   title?: string
   price: number
   quantity: number
+  shortage: number
   isActive: boolean
   perCustomer?: number
   hasHadLimit?: boolean
   corrections: number
+  counts: number
   /** Newest first, with the stock after each move. */
-  history: (Omit<StockMove, 'name'> & { quantity: number; by?: string })[]
+  history: (Omit<StockMove, 'name'> & { quantity: number; shortage?: number; shortageChange?: number; by?: string })[]
 }
 
 export interface StockMove {
@@ -95,10 +97,11 @@ export class Model {
     return active.find(product => product.name === name) ?? (titled.length === 1 ? titled[0] : undefined)
   }
 
-  countOnHand({ name, quantity }: Product): number {
+  /** Negative if more has shipped than the shop knew of. */
+  countOnHand({ name, quantity, shortage }: Product): number {
     const waiting = this.orders.filter(order => order.state === 'held' || isToShip(order))
     const lines = waiting.flatMap(order => order.lines).filter(line => line.name === name)
-    return quantity + sumBy(lines, countKeptUnits)
+    return quantity - shortage + sumBy(lines, countKeptUnits)
   }
 
   listVersions(number: number): OrderDetails[] {

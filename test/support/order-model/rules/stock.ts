@@ -7,6 +7,8 @@ interface StockChange {
   counted?: number
   seen?: number
   ifCorrections?: number
+  ifCounts?: number
+  allowShortage?: boolean
   reason?: string
 }
 
@@ -15,7 +17,7 @@ export function putProduct(plan: Plan, name: string, body: ProductRequest): void
   const old = plan.model.products.get(name)
   if (plan.rejectIf(!old && price === undefined, 'INVALID')) return
 
-  const product = { name, quantity: 0, corrections: 0, history: [], ...old, isActive: true }
+  const product = { name, quantity: 0, shortage: 0, corrections: 0, counts: 0, history: [], ...old, isActive: true }
   if (price !== undefined) product.price = toCents(price)
   if (title !== undefined) product.title = title ?? undefined
   if (perCustomer !== undefined) product.perCustomer = perCustomer ?? undefined
@@ -36,13 +38,16 @@ export function deactivate(plan: Plan, name: string): void {
 }
 
 export function correctStock(plan: Plan, name: string, body: StockChange): void {
-  const { quantity, counted, seen, ifCorrections, reason } = body
+  const { quantity, counted, seen, ifCorrections, ifCounts, allowShortage, reason } = body
   const product = plan.model.products.get(name)
-  if (plan.rejectIf(!product?.isActive, 'PRODUCT_NOT_FOUND')) return
+  if (plan.rejectIf(allowShortage ? !product : !product?.isActive, 'PRODUCT_NOT_FOUND')) return
 
-  const change = quantity ?? counted - seen
   plan.rejectIf(ifCorrections !== undefined && ifCorrections !== product.corrections, 'CHANGED')
-  plan.rejectIf(product.quantity + change < 0, 'OUT_OF_STOCK')
+  plan.rejectIf(ifCounts !== undefined && ifCounts !== product.counts, 'CHANGED')
+  plan.rejectIf(!allowShortage && product.quantity + (quantity ?? counted - seen) < 0, 'OUT_OF_STOCK')
+
+  const onHand = plan.model.countOnHand(product)
+  const change = quantity ?? Math.max(0, Math.max(0, onHand) + counted - seen) - onHand
   plan.product = { ...product, corrections: product.corrections + 1 }
   plan.move(name, quantity === undefined ? 'counted' : 'stocked', change, { reason })
 }
@@ -72,6 +77,10 @@ export function releaseUnits(plan: Plan, name: string, what: string, units: numb
   const { limitedUnits } = plan.order
   if (limitedUnits[name]) limitedUnits[name] = Math.max(0, limitedUnits[name] - units)
 
-  // Without restocking, the history has a row for a cancellation, but none for a return.
-  if (restock || what === 'cancelled') plan.move(name, what, restock ? units : 0)
+  // A count has already written off the units that open orders lack.
+  const isOpen = plan.order.state === 'held' || plan.order.packed === false
+  const added = restock ? units : Math.min(units, isOpen ? plan.model.products.get(name).shortage : 0)
+
+  // If nothing is added, the history has a row for a cancellation, but none for a return.
+  if (restock || added > 0 || what === 'cancelled') plan.move(name, what, added)
 }

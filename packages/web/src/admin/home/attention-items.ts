@@ -1,10 +1,12 @@
 import type { Alert, AlertKind, OrderDetails } from '@bazaar/contract'
+import { formatTruncatedList } from '@bazaar/products'
 import { t } from '../../shared/i18n.ts'
 import { canRefund } from '../orders/order-status.ts'
 import { getOutstandingRefund } from '../orders/refund-plan.ts'
+import { countOrderedUnits, describeShortage, type Shortage } from '../orders/shortages.ts'
 import { formatCurrency } from '../state/format.ts'
-import { getProductTitle } from '../state/product-state.ts'
 import { buildHref } from '../state/router.ts'
+import { userCan } from '../state/shop-info.ts'
 import { type AlertWording, describeAlert, getAlertKey } from './alert-wording.ts'
 
 /** A row of "Needs attention". */
@@ -22,7 +24,8 @@ export interface LostDispute {
 interface AttentionSources {
   alerts: readonly Alert[]
   owedOrders: readonly OrderDetails[]
-  missingProducts: Iterable<string>
+  shortages: Iterable<Shortage>
+  ordersToShip: readonly OrderDetails[]
   lostDisputes: readonly LostDispute[]
 }
 
@@ -43,7 +46,7 @@ const refundKinds: readonly AlertKind[] = ['withdrawal', 'refund-failed']
 
 /** Lists deadlines and money first, with one row per order. */
 export function listAttentionItems(sources: AttentionSources): AttentionItem[] {
-  const { alerts, owedOrders, missingProducts, lostDisputes } = sources
+  const { alerts, owedOrders, shortages, ordersToShip, lostDisputes } = sources
   const explained = new Set(alerts.filter(({ kind }) => refundKinds.includes(kind)).map(({ order }) => order))
   const refundsDue = owedOrders.filter(order => canRefund(order) && !explained.has(order.number))
   const isUrgent = (alert: Alert) => describeAlert(alert, undefined).isUrgent === true
@@ -51,7 +54,7 @@ export function listAttentionItems(sources: AttentionSources): AttentionItem[] {
   const items = [
     ...alerts.filter(isUrgent).map(toAlertItem),
     ...refundsDue.map(toRefundItem),
-    ...Array.from(missingProducts, toMissingProductItem),
+    ...Array.from(shortages, shortage => toShortageItem(shortage, ordersToShip)),
     ...alerts.filter(alert => !isUrgent(alert)).map(toAlertItem),
     ...lostDisputes.map(toLostDisputeItem),
   ]
@@ -93,15 +96,23 @@ function toRefundItem(order: OrderDetails): OrderItem {
   return { key: `refund-due-${number}`, order: number, rank: problemRanking.indexOf('refund-due'), describe }
 }
 
-function toMissingProductItem(name: string): OrderItem {
-  const describe = (): AlertWording => ({
-    icon: 'products',
-    title: t('{product} was reported missing', { product: getProductTitle(name) }),
-    text: t('It wasn’t found during packing, so its orders are waiting.'),
-    action: { label: t('View orders'), href: buildHref('ship') },
-  })
+function toShortageItem(shortage: Shortage, ordersToShip: readonly OrderDetails[]): OrderItem {
+  const { name, units } = shortage
 
-  return { key: `missing-${name}`, rank: 0, describe }
+  const describe = (): AlertWording => {
+    const numbers = ordersToShip.filter(order => countOrderedUnits(order, name) > 0).map(({ number }) => `#${number}`)
+    return {
+      icon: 'products',
+      title: describeShortage(shortage),
+      text: numbers.length === 0 ? '' : `${t('Affected orders:')} ${formatTruncatedList(numbers)}`,
+      action: {
+        label: units === null ? t('Count this product') : t('View shortage'),
+        href: buildHref(userCan('stock') ? 'products' : 'ship'),
+      },
+    }
+  }
+
+  return { key: `shortage-${name}`, rank: 0, describe }
 }
 
 function toLostDisputeItem({ order, amount }: LostDispute): OrderItem {

@@ -3,8 +3,8 @@ import { computed, signal } from '@preact/signals'
 import { useEffect } from 'preact/hooks'
 import { apiGet, startPolling } from '../../shared/api.ts'
 import { dayMs } from '../../shared/clock.ts'
-import { missingProducts } from '../orders/missing-products.ts'
-import { ordersAwaitingRefund } from '../orders/order-cache.ts'
+import { ordersAwaitingRefund, ordersToShip } from '../orders/order-cache.ts'
+import { shortages } from '../orders/shortages.ts'
 import { alerts, refreshAlerts } from '../state/alerts.ts'
 import { route } from '../state/router.ts'
 import { userCan } from '../state/shop-info.ts'
@@ -22,7 +22,8 @@ const attentionItems = computed(() => {
   return listAttentionItems({
     alerts: alerts.value,
     owedOrders: hasOrders ? ordersAwaitingRefund.value : [],
-    missingProducts: hasOrders ? missingProducts.value : [],
+    shortages: hasOrders || userCan('stock') ? shortages.value.values() : [],
+    ordersToShip: ordersToShip.value,
     lostDisputes: hasOrders ? lostDisputes.value : [],
   })
 })

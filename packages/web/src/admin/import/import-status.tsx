@@ -80,7 +80,7 @@ export function ImportOutcome({ run }: { run: EndedImport }) {
       />
       <div class="stack">
         <NextSteps />
-        {shortages.size > 0 && <ShortageNotices shortages={shortages} />}
+        {shortages.size > 0 && <ShortageNotices />}
         {rejections.length > 0 && <Rejections messages={rejections} />}
         {imageFailures.length > 0 && <ImageFailures failures={imageFailures} />}
         {isIncomplete && (

@@ -5,13 +5,14 @@ import { useEffect, useState } from 'preact/hooks'
 import { catchApiError } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
 import { useAction } from '../../shared/ui/hooks.ts'
-import { missingProducts } from '../orders/missing-products.ts'
 import { cachedOrders, loadOrder } from '../orders/order-cache.ts'
+import { ShortageNotices } from '../orders/shortage-notices.tsx'
+import { getMissingProducts } from '../orders/shortages.ts'
 import { buildHref } from '../state/router.ts'
 import { Button } from '../ui/button.tsx'
 import { ErrorAlert } from '../ui/form.tsx'
 import { EmptyState, Notice, PageHeader } from '../ui/layout.tsx'
-import { MissingProductNotices, SkippedOrdersNotice } from './notices.tsx'
+import { SkippedOrdersNotice } from './notices.tsx'
 import { hasStartedPacking, PackingChecklist } from './packing-checklist.tsx'
 import {
   activeOrderNumber,
@@ -131,11 +132,11 @@ function NoOrder() {
     )
   }
 
-  const isWaiting = missingProducts.value.size > 0
+  const isWaiting = shippableOrders.value.some(order => getMissingProducts(order).length > 0)
   return (
     <>
       <PageHeader title={isWaiting ? t('The remaining orders have missing items') : t('Others are packing the rest')} />
-      <MissingProductNotices />
+      <ShortageNotices />
     </>
   )
 }

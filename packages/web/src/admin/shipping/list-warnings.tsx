@@ -1,8 +1,9 @@
 import type { ComponentChildren } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
+import { ShortageNotices } from '../orders/shortage-notices.tsx'
 import { Button } from '../ui/button.tsx'
-import { MissingProductNotices, SkippedOrdersNotice } from './notices.tsx'
+import { SkippedOrdersNotice } from './notices.tsx'
 import { OutdatedLabelsNotice } from './outdated-labels.tsx'
 import { OutdatedSlipsNotice } from './outdated-slips.tsx'
 import { skippedOrderMessages } from './shipments.ts'
@@ -32,7 +33,7 @@ export function ListWithWarnings({ children }: { children: ComponentChildren }) 
         <SkippedOrdersNotice />
         <OutdatedSlipsNotice />
         <OutdatedLabelsNotice />
-        <MissingProductNotices />
+        <ShortageNotices />
       </div>
     </>
   )

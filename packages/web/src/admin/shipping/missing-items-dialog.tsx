@@ -3,8 +3,9 @@ import { isPickup } from '@bazaar/contract/api/order-status'
 import { signal } from '@preact/signals'
 import { useEffect } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
-import { getMissingProducts, lateItemHint } from '../orders/missing-products.ts'
-import { getOrderedTitle } from '../orders/order-helpers.ts'
+import { CountButton } from '../orders/count-dialog.tsx'
+import { getOrderedTitle, getUnreturnedLines } from '../orders/order-helpers.ts'
+import { getMissingProducts, lateItemHint, refreshShortages } from '../orders/shortages.ts'
 import { Button } from '../ui/button.tsx'
 import { Dialog, DialogActions } from '../ui/dialog.tsx'
 import { maxNamedOrders } from './notices.tsx'
@@ -15,6 +16,7 @@ type Choice = 'include' | 'skip' | 'cancel'
 interface Question {
   /** One for each order with a missing item. */
   readonly descriptions: readonly string[]
+  readonly productNames: ReadonlySet<string>
   readonly hasOtherOrders: boolean
   readonly hasParcels: boolean
   readonly resolve: (choice: Choice) => void
@@ -24,13 +26,16 @@ const question = signal<Question | null>(null)
 
 /** Asks about the orders that wait for a missing item. Returns the orders to ship, or none if the user cancels. */
 export async function askAboutMissingItems(orders: readonly OrderWithBuyer[]): Promise<readonly OrderWithBuyer[]> {
-  const waiting = orders.filter(order => !order.packed && getMissingProducts(order).length > 0)
+  await refreshShortages()
+  const missing = findMissingItems(orders)
+  const waiting = [...missing.keys()]
   if (waiting.length === 0) return orders
 
   const others = orders.filter(order => !waiting.includes(order))
   const choice = await new Promise<Choice>(resolve => {
     question.value = {
-      descriptions: waiting.map(describeMissingItems),
+      descriptions: [...missing].map(describeMissingItems),
+      productNames: new Set([...missing.values()].flat()),
       hasOtherOrders: others.length > 0,
       hasParcels: !waiting.every(isPickup),
       resolve,
@@ -44,8 +49,22 @@ export async function askAboutMissingItems(orders: readonly OrderWithBuyer[]): P
   return others
 }
 
-function describeMissingItems(order: OrderWithBuyer): string {
-  const titles = getMissingProducts(order).map(name => getOrderedTitle(order, name))
+/** Gives the units on hand to the orders in turn. Returns the orders that come up short, with the products they lack. */
+function findMissingItems(orders: readonly OrderWithBuyer[]): Map<OrderWithBuyer, string[]> {
+  const missing = new Map<OrderWithBuyer, string[]>()
+  const taken = new Map<string, number>()
+
+  for (const order of orders.filter(({ packed }) => !packed)) {
+    const names = getMissingProducts(order, taken)
+    if (names.length > 0) missing.set(order, names)
+    else for (const { name, units } of getUnreturnedLines(order)) taken.set(name, (taken.get(name) ?? 0) + units)
+  }
+
+  return missing
+}
+
+function describeMissingItems([order, names]: [OrderWithBuyer, string[]]): string {
+  const titles = names.map(name => getOrderedTitle(order, name))
   return [`#${order.number}`, ...titles].join(' · ')
 }
 
@@ -59,7 +78,7 @@ export function MissingItemsDialog() {
   useEffect(() => () => answer('cancel'), [])
   if (question.value === null) return null
 
-  const { descriptions, hasOtherOrders, hasParcels } = question.value
+  const { descriptions, productNames, hasOtherOrders, hasParcels } = question.value
   const count = descriptions.length
 
   return (
@@ -69,6 +88,11 @@ export function MissingItemsDialog() {
           <p key={description}>{description}</p>
         ))}
         {count > maxNamedOrders && <p>…</p>}
+      </div>
+      <div class="row wrap">
+        {[...productNames].map(name => (
+          <CountButton key={name} name={name} onSaved={() => answer('cancel')} />
+        ))}
       </div>
       {hasParcels && <p class="quiet">{lateItemHint}</p>}
       <DialogActions onCancel={() => answer('cancel')}>

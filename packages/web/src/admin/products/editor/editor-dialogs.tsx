@@ -4,6 +4,7 @@ import { Button } from '../../ui/button.tsx'
 import { Dialog, DialogActions } from '../../ui/dialog.tsx'
 import { getVariantStock } from './editor-state.ts'
 import { getVariantLabel, type ProductForm, type VariantForm } from './product-form.ts'
+import type { Conflict } from './save-product.ts'
 
 interface RemoveVariantsProps {
   form: ProductForm
@@ -36,19 +37,23 @@ export function RemoveVariantsDialog({ form, variants, onConfirm, onClose }: Rem
   )
 }
 
-type ConflictProps = { conflicts: readonly string[] } & Record<'onOverwrite' | 'onDiscard' | 'onClose', () => void>
+type ConflictProps = { conflicts: readonly Conflict[] } & Record<'onOverwrite' | 'onDiscard' | 'onClose', () => void>
 
-export const ConflictDialog = ({ conflicts, onOverwrite, onDiscard, onClose }: ConflictProps) => (
-  <Dialog title={t('Someone else changed this product')} onClose={onClose}>
-    <p>{t('Saving would overwrite these changes:')}</p>
-    <ul class="alert">
-      {conflicts.map(conflict => (
-        <li key={conflict}>{conflict}</li>
-      ))}
-    </ul>
-    <DialogActions onCancel={onClose}>
-      <Button onClick={onDiscard} label={t('Discard my changes')} />
-      <Button variant="primary" onClick={onOverwrite} label={t('Overwrite')} />
-    </DialogActions>
-  </Dialog>
-)
+export function ConflictDialog({ conflicts, onOverwrite, onDiscard, onClose }: ConflictProps) {
+  const overwrites = conflicts.some(({ isShortage }) => !isShortage)
+
+  return (
+    <Dialog title={overwrites ? t('Someone else changed this product') : t('Record a shortage?')} onClose={onClose}>
+      {overwrites && <p>{t('Saving would overwrite these changes:')}</p>}
+      <ul class="alert">
+        {conflicts.map(conflict => (
+          <li key={conflict.id}>{conflict.text}</li>
+        ))}
+      </ul>
+      <DialogActions onCancel={onClose}>
+        <Button onClick={onDiscard} label={t('Discard my changes')} />
+        <Button variant="primary" onClick={onOverwrite} label={overwrites ? t('Overwrite') : t('Save')} />
+      </DialogActions>
+    </Dialog>
+  )
+}

@@ -29,7 +29,7 @@ import { OptionsCard } from './options-card.tsx'
 import { ArchivedNotice, ProductActions } from './product-actions.tsx'
 import { discardProductDraft, productDrafts, startProductDraft, storeProductDraft } from './product-drafts.ts'
 import { createEmptyForm, createProductForm, type ProductForm } from './product-form.ts'
-import { ProductSave } from './save-product.ts'
+import { type Conflict, ProductSave } from './save-product.ts'
 import { ManufacturerCard, PublishingCard, ShippingCard } from './side-cards.tsx'
 import { StockHistoryCard } from './stock-history-card.tsx'
 import { TaxCard } from './tax-card.tsx'
@@ -157,7 +157,7 @@ function useProductForm({ listing, skuName, reload }: EditorFormProps) {
   const key = listing?.id ?? newProductId
   const { run, isBusy, error } = useAction()
   const [hasFailedValidation, setFailedValidation] = useState(false)
-  const [conflicts, setConflicts] = useState<readonly string[]>([])
+  const [conflicts, setConflicts] = useState<readonly Conflict[]>([])
   const [pendingForm, setPendingForm] = useState<ProductForm | null>(null)
 
   // Until the first edit, the form follows the shop.
@@ -178,7 +178,7 @@ function useProductForm({ listing, skuName, reload }: EditorFormProps) {
     else setForm(after)
   }
 
-  const save = async (acceptedConflicts: readonly string[] = []) => {
+  const save = async (acceptedConflicts: readonly Conflict[] = []) => {
     const draft = getDraft()
     const isInvalid = Object.keys(validateProductForm(draft.form)).length > 0
     setFailedValidation(isInvalid)
@@ -188,7 +188,7 @@ function useProductForm({ listing, skuName, reload }: EditorFormProps) {
     await run(async () => {
       const productSave = new ProductSave(key, draft)
       const found = await productSave.findConflicts()
-      if (found.some(conflict => !acceptedConflicts.includes(conflict))) return setConflicts(found)
+      if (found.some(({ id }) => !acceptedConflicts.some(accepted => accepted.id === id))) return setConflicts(found)
 
       await productSave.write()
       const isStillListed = draft.form.variants.some(({ name }) => name === skuName)

@@ -1,0 +1,52 @@
+import {
+  applyStockEvent,
+  BazaarError,
+  type Command,
+  createShortCountError,
+  getAvailable,
+  getOnHand,
+  getShortage,
+  type LogEvent,
+  logFormats,
+} from '@bazaar/contract'
+import { insufficientStockError } from '../state/errors.ts'
+import type { InventoryItem } from '../state/stock-table.ts'
+import { type Batch, type Decision, toProductResult } from './batch.ts'
+
+/** Adds, removes, or counts units. A `restock` command has an effect only if the product is sold out. */
+export function adjustStock(batch: Batch, name: string, command: Command & { type: 'stock' | 'restock' }): Decision {
+  const { type, key } = command
+  const { counted, reason, ifCorrections, ifCounts, allowShortage, isByPacker } = type === 'stock' ? command : {}
+  const current = (allowShortage && batch.product(name)) || batch.requireActiveProduct(name)
+  const available = getAvailable(current.balance)
+  if (type === 'restock' && available > 0) return batch.confirmProduct(name)
+
+  const isOutdated =
+    (ifCorrections ?? current.corrections) !== current.corrections || (ifCounts ?? current.counts) !== current.counts
+  if (isOutdated) throw new BazaarError('CHANGED', `someone else has corrected the stock of ${JSON.stringify(name)}`)
+  if (-command.quantity > available && !allowShortage) throw insufficientStockError(name, -command.quantity, current)
+
+  const quantity = counted === undefined ? command.quantity : getCountedChange(current, command.quantity)
+  const balance = current.balance + quantity
+  if (isByPacker && balance > available) {
+    throw new BazaarError('FORBIDDEN', `a count that puts more of ${JSON.stringify(name)} on sale requires stock`)
+  }
+  if (balance < 0 && !batch.canUseFormat(logFormats.shortages)) throw createShortCountError(name)
+
+  const event: LogEvent = { type: 'stock', name, quantity, counted, reason, at: undefined, key }
+  if (balance < 0 || current.balance < 0) event.shortage = getShortage(balance)
+  event.at = batch.getTimestamp(event)
+
+  const updated = { ...current }
+  applyStockEvent(updated, event)
+  const decision = batch.accept(event, toProductResult(name, updated, allowShortage))
+  batch.setProduct(name, updated)
+  return decision
+}
+
+/** A count's difference applies to the `onShelf` that clients see, which is never negative, before or after. */
+function getCountedChange(product: Readonly<InventoryItem>, difference: number): number {
+  const onHand = getOnHand(product)
+  const onShelf = Math.max(0, onHand)
+  return Math.max(0, onShelf + difference) - onHand
+}

@@ -1,0 +1,105 @@
+/** A missing item and a found one are both a count. */
+import type { Product } from '@bazaar/contract'
+import { planCount } from '@bazaar/products'
+import { signal } from '@preact/signals'
+import { useState } from 'preact/hooks'
+import { apiGet } from '../../shared/api.ts'
+import { t } from '../../shared/i18n.ts'
+import { useAsyncData } from '../../shared/ui/hooks.ts'
+import { formatInteger } from '../state/format.ts'
+import { archivedProducts, findKnownSku, loadArchivedProducts } from '../state/listing-state.ts'
+import { getProductPath, saveStockCount } from '../state/product-api.ts'
+import { products } from '../state/product-state.ts'
+import { userCan } from '../state/shop-info.ts'
+import { Button } from '../ui/button.tsx'
+import { Dialog, DialogActions } from '../ui/dialog.tsx'
+import { TextField } from '../ui/fields.tsx'
+import { ErrorAlert, Form, type GetFormField } from '../ui/form.tsx'
+import { parseQuantityInput, requireValidNumber } from '../ui/number-input.ts'
+import { showToast } from '../ui/toast-state.ts'
+import { fetchOpenOrders } from './open-orders.ts'
+import { countOrderedUnits } from './shortages.ts'
+
+type Question = { name: string; onSaved?: (() => void) | undefined }
+
+const question = signal<Question | null>(null)
+const getTitle = (name: string): string => findKnownSku(name)?.product.title ?? name
+
+export function askForCount(name: string, onSaved?: () => void): void {
+  question.value = { name, onSaved }
+}
+
+function close(): void {
+  question.value = null
+}
+
+export const CountButton = ({ name, onSaved }: Question) => (
+  <Button
+    variant="link"
+    onClick={() => askForCount(name, onSaved)}
+    label={t('Count {product}', { product: getTitle(name) })}
+  />
+)
+
+/** Shows the question that `askForCount` asks. */
+export const CountDialog = () => question.value && <CountForm {...question.value} />
+
+function CountForm({ name, onSaved }: Question) {
+  const [attempt, setAttempt] = useState(0)
+  const { data: product, error } = useAsyncData(() => fetchProduct(name), [attempt])
+
+  const save = async (getField: GetFormField) => {
+    if (product === null) return
+
+    const found = requireValidNumber(parseQuantityInput(getField('counted')))
+    const counted = userCan('stock') ? found : Math.min(found, await findPackerLimit(product))
+    await saveStockCount(planCount(product, counted)).catch(failure => {
+      setAttempt(attempt + 1)
+      throw failure
+    })
+
+    if (counted < found) {
+      showToast(
+        t('Saved {units}. Ask someone with the Products permission to count the rest.', {
+          units: formatInteger(counted),
+        }),
+      )
+    }
+    if (!products.peek().has(name)) await loadArchivedProducts()
+    close()
+    onSaved?.()
+  }
+
+  return (
+    <Dialog title={t('Count {product}', { product: getTitle(name) })} onClose={close}>
+      <Form class="stack" onSubmit={save}>
+        <TextField
+          label={t('How many do you have, including those being packed?')}
+          name="counted"
+          inputMode="numeric"
+          autoFocus
+          required
+        />
+        <ErrorAlert error={error} />
+        <DialogActions onCancel={close}>
+          <Button type="submit" variant="primary" disabled={product === null} label={t('Save count')} />
+        </DialogActions>
+      </Form>
+    </Dialog>
+  )
+}
+
+async function fetchProduct(name: string): Promise<Product> {
+  if (products.peek().has(name)) return (await apiGet(getProductPath(name))).data
+
+  await loadArchivedProducts()
+  return archivedProducts.peek().get(name) ?? (await apiGet(getProductPath(name))).data
+}
+
+/** The highest count that puts no more units on sale. */
+async function findPackerLimit({ name, onShelf = 0, shortage = 0 }: Product): Promise<number> {
+  if (onShelf > 0 || shortage === 0) return onShelf + shortage
+
+  // With nothing on hand, the shortage may include units that have already shipped.
+  return (await fetchOpenOrders()).reduce((sum, order) => sum + countOrderedUnits(order, name), 0)
+}

@@ -1,0 +1,93 @@
+import { rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+import { assertShape } from '../support/assert-shape.ts'
+import { bearer, TestShop } from '../support/test-shop.ts'
+import { waitFor } from '../support/wait.ts'
+
+const shop = new TestShop(t, { args: ['--replicas', '1', '--products', 'none'] })
+await shop.up()
+
+/** Adds a product with five units, of which an unshipped order has three. */
+async function addOrderedProduct() {
+  const { name } = await shop.addProduct({ quantity: 5 })
+  const { number } = await shop.requestOrThrow('POST', '/orders', { lines: [{ name, quantity: 3 }], packed: false })
+
+  return {
+    name,
+    read: () => shop.requestOrThrow('GET', `/products/${name}`),
+    adjust: (body, headers?) => shop.request('POST', `/products/${name}/stock`, body, headers),
+    changeOrder: body => shop.requestOrThrow('PATCH', `/orders/${number}`, body),
+  }
+}
+
+const count = (counted, seen, guard = {}) => ({ counted, seen, allowShortage: true, ...guard })
+
+t.test('while the format is held back, a short count fails only its row of an import', async t => {
+  const [short, ordinary] = [await addOrderedProduct(), await addOrderedProduct()]
+  const lock = join(shop.dataDirectory, 'keep-format')
+  writeFileSync(lock, '')
+  writeFileSync(join(shop.directory, 'count.csv'), `SKU,Quantity\n${short.name},1\n${ordinary.name},4\n`)
+
+  const result = await shop.run('products', 'import', 'count.csv', '--counted', '--yes')
+  assertShape(t, result, { status: 1, stderr: /"LP-1" is still on sale.*keep-format.*archive the product/ })
+  t.strictSame([(await short.read()).quantity, (await ordinary.read()).quantity], [2, 1])
+
+  rmSync(lock)
+  await waitFor('the count is saved', async () => (await short.adjust(count(1, 5))).status === 200)
+  t.match((await shop.request('GET', '/metrics')).text, /^bazaar_log_format\S* 10$/m)
+})
+
+t.test('only a token sees a shortage, even after a page of products was read with one', async t => {
+  const { name, adjust } = await addOrderedProduct()
+  t.hasStrict(await adjust({ counted: 1, seen: 5 }), { status: 409 })
+  await adjust(count(1, 5))
+
+  const page = await shop.requestOrThrow('GET', '/products?limit=100')
+  t.hasStrict(page.at(-1), { name, quantity: 0, onShelf: 1, shortage: 2, corrections: 1, counts: 1 })
+  const { data } = await shop.requestAsBuyer('GET', `/products/${name}`)
+  t.strictSame(Object.keys(data), ['name', 'title', 'price', 'quantity'])
+})
+
+t.test('a cancellation without restocking writes off only the units that exist', async t => {
+  const { read, adjust, changeOrder } = await addOrderedProduct()
+  await adjust(count(1, 5))
+  await changeOrder({ state: 'cancelled', restock: false })
+  await adjust({ quantity: 4 })
+  t.hasStrict(await read(), { quantity: 4, onShelf: 4, shortage: undefined })
+})
+
+t.test("a packer's count can't put units on sale", async t => {
+  const { adjust } = await addOrderedProduct()
+  const packer = bearer((await shop.requestOrThrow('POST', '/tokens', { name: 'packer', may: ['orders'] })).token)
+
+  for (const body of [{ quantity: -1 }, { counted: 4, seen: 5 }, count(6, 5)]) {
+    t.equal((await adjust(body, packer)).status, 403, JSON.stringify(body))
+  }
+  t.hasStrict((await adjust(count(0, 5), packer)).data, { quantity: 0, shortage: 3 })
+  t.equal((await adjust(count(4, 0), packer)).status, 403)
+  t.hasStrict((await adjust(count(3, 0), packer)).data, { quantity: 0, onShelf: 3, shortage: undefined })
+})
+
+t.test('shipping units that the shop lacks outdates a count, and a later count can be retried', async t => {
+  const { read, adjust, changeOrder } = await addOrderedProduct()
+  await adjust(count(0, 5))
+  await changeOrder({ packed: true })
+  t.hasStrict(await read(), { onShelf: 0, shortage: 3, corrections: 1, counts: 2 })
+  t.equal((await adjust(count(9, 0, { ifCounts: 1 }))).status, 412)
+
+  const key = { 'idempotency-key': 'recount' }
+  for (const attempt of ['first', 'retry']) {
+    t.hasStrict((await adjust(count(6, 0, { ifCounts: 2 }), key)).data, { quantity: 6, counts: 3 }, attempt)
+  }
+  t.equal((await adjust(count(7, 0), key)).error.reason, 'KEY_REUSED')
+})
+
+t.test('an archived product can be counted, and stays archived', async t => {
+  const { name, adjust } = await addOrderedProduct()
+  await shop.requestOrThrow('DELETE', `/products/${name}`)
+
+  t.equal((await adjust({ counted: 4, seen: 5 })).status, 404)
+  t.hasStrict((await adjust(count(2, 5))).data, { onShelf: 2, shortage: 1 })
+  t.equal((await shop.requestAsBuyer('GET', `/products/${name}`)).status, 404)
+})
