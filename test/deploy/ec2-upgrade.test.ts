@@ -75,6 +75,22 @@ t.test('upgrading an EC2 instance from an older release', { skip }, async t => {
   await step("the older release's user data sets up the instance", t => checkBoot(t, oldUserData, oldCommit))
 
   await step("today's user data takes it over with its orders", async t => {
+    await checkBoot(t, await getUserData(newCommit), newCommit)
+  })
+
+  await step('a rollback to the older user data keeps the orders, and needs no repository', t =>
+    repository.whileUnreachable(() => checkBoot(t, oldUserData, oldCommit)),
+  )
+
+  await step("a commit that has no installer is built with today's", t =>
+    checkBoot(t, borrowingUserData, otherOldCommit),
+  )
+
+  await step('that commit starts again while the repository is unreachable', t =>
+    repository.whileUnreachable(() => checkBoot(t, borrowingUserData, otherOldCommit)),
+  )
+
+  await step('this commit takes over from the latest release', async t => {
     await checkBoot(t, await getUserData(latestCommit), latestCommit)
     await checkBoot(t, await getUserData(newCommit), newCommit)
   })
@@ -108,16 +124,4 @@ t.test('upgrading an EC2 instance from an older release', { skip }, async t => {
     t.equal(await instance.exec('bazaar', '--version'), `${releases[0].version}\n`)
     await t.rejects(instance.exec('bazaar', 'up'), /sudo systemctl start bazaar\.target/)
   })
-
-  await step('a rollback to the older user data keeps the orders, and needs no repository', t =>
-    repository.whileUnreachable(() => checkBoot(t, oldUserData, oldCommit)),
-  )
-
-  await step("a commit that has no installer is built with today's", t =>
-    checkBoot(t, borrowingUserData, otherOldCommit),
-  )
-
-  await step('that commit starts again while the repository is unreachable', t =>
-    repository.whileUnreachable(() => checkBoot(t, borrowingUserData, otherOldCommit)),
-  )
 })

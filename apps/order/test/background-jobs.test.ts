@@ -34,7 +34,7 @@ async function createShopWithJobs(t: Test, tickets: number, format: 1 | 2 | 6 = 
 
   const change = (number: number, change: (Command & { type: 'change' })['change']) =>
     shop.execute({ type: 'change', key: `change-${keyCount++}`, number, change })
-  const stock = (): number | undefined => ledger.product('Ticket')?.quantity
+  const stock = (): number | undefined => ledger.product('Ticket')?.balance
   return { ...shop, internalBatches, hold, change, stock }
 }
 

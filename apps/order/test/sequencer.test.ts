@@ -107,7 +107,7 @@ t.test('commands in flight are dropped when leadership is lost, and their keys c
   log.isPaused = false
   log.becomeLeader()
   t.strictSame(await execute([buy('b'), buy('a')]), [1, 'OUT_OF_STOCK'])
-  t.equal(ledger.product('Tux')?.quantity, 0)
+  t.equal(ledger.product('Tux')?.balance, 0)
 })
 
 t.test('a reelected leader decides nothing until it has applied everything that others committed', async t => {
@@ -228,7 +228,7 @@ t.test('a thousand concurrent orders get consecutive numbers and never oversell'
     numbers,
     Array.from({ length: 700 }, (_, index) => index + 1),
   )
-  t.equal(ledger.product('Tux')?.quantity, 0)
+  t.equal(ledger.product('Tux')?.balance, 0)
   t.strictSame(
     log.proposedLines.slice(2).map(line => (decodeLogLine(line) as { number: number }).number),
     numbers,

@@ -106,9 +106,8 @@ t.test('the model reports units that appear or vanish, and entries out of sequen
 })
 
 t.test('only a count creates a shortage, and an open order fills it even without restocking', async t => {
-  const check = (...events) => findViolations(buildLog([...setupEvents, held, ...events])).join()
-  const { quantity } = setupEvents.find(({ name, quantity }) => name === 'Tux' && quantity > 0)
-  const count = { type: 'stock', name: 'Tux', quantity: 1 - quantity, counted: 1, shortage: 1, key: 'count' }
+  const check = (...events) => findViolations(buildLog(...setupEvents, held, ...events)).join()
+  const count = { type: 'stock', name: 'Tux', quantity: -4, counted: 1, shortage: 1, key: 'count' }
   const cancel = restocked => ({
     ...cancelled,
     change: { state: 'cancelled', restock: false },

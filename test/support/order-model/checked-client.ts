@@ -67,7 +67,8 @@ export class CheckedClient {
       const eventCount = model.events.length
       plan.commit(sender.by)
       if (plan.order) acceptOrder(plan, await this.#completeOrder(response.data))
-      else if (request.body?.allowShortage) assertSame('the count', response.data, showWithOnHand(model, plan.product))
+      else if (operation.body?.allowShortage)
+        assertSame('the count', response.data, showWithOnHand(model, plan.product))
       else if (plan.product.isActive) assertSame('the product', response.data, showProduct(plan.product))
 
       // A request that changes nothing uses its key only if the shop gives the order a new version for it.

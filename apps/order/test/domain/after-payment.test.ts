@@ -152,7 +152,7 @@ t.test('a late payment can also change the lines if the items are in stock', asy
   await execute({ type: 'expire', number: 1 })
   t.hasStrict(await change(1, { lines: tux(3) }), { error: { reason: 'WRONG_STATE' } })
   t.hasStrict(await change(1, { state: 'placed', lines: tux(3) }), { record: { state: 'placed', lines: tux(3) } })
-  t.equal(ledger.product('Tux')?.quantity, 0)
+  t.equal(ledger.product('Tux')?.balance, 0)
 })
 
 t.test('refunds may be recorded out of order, but never exceed the amount paid', async t => {

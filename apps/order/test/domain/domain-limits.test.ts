@@ -159,7 +159,7 @@ t.test('a new product needs a price, which during an upgrade may be at most the 
 t.test('only a sold-out product is restocked', async t => {
   const { run, ledger } = await createShop({ Tux: 1, Fox: 0 })
   await run(...['Tux', 'Fox'].map(name => ({ type: 'restock', name, quantity: 9 })))
-  t.strictSame([ledger.product('Tux')?.quantity, ledger.product('Fox')?.quantity], [1, 9])
+  t.strictSame([ledger.product('Tux')?.balance, ledger.product('Fox')?.balance], [1, 9])
 })
 
 t.test('records may fill their memory exactly, and may always shrink', async t => {

@@ -108,7 +108,7 @@ t.test('keys and products with colliding hashes are told apart', async t => {
     { ...buy(2, 1, secondKey), name: secondKey },
   ] as LogEvent[])
   t.strictSame([ledger.findEntryByKey(firstKey)?.index, ledger.findEntryByKey(secondKey)?.index], [3, 4])
-  t.strictSame([ledger.product(firstKey)?.quantity, ledger.product(secondKey)?.quantity], [9, 19])
+  t.strictSame([ledger.product(firstKey)?.balance, ledger.product(secondKey)?.balance], [9, 19])
 })
 
 t.test('every order reads back unchanged after price changes', async t => {

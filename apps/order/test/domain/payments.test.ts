@@ -289,7 +289,7 @@ t.test('a lost order is rebuilt once, at the prices that were paid', async t => 
   const rebuilt = { record: { number: 3, state: 'placed', packed: false, reference: '7', lines: [{ price: 10 }] } }
   const results = await execute(rebuild('a', 'Tux', 2), rebuild('a', 'Tux', 2), rebuild('b', 'Tux', 2))
   assertShape(t, [...results, await run(rebuild('c', 'Tux', 2))], [rebuilt, rebuilt, rebuilt, rebuilt])
-  t.equal(ledger.product('Tux')?.quantity, 0)
+  t.equal(ledger.product('Tux')?.balance, 0)
   t.hasStrict(await reader.read({ stripeId: 'pi_a' }), { number: 3, data: { page: 'cs_live_a', payment: 'pi_a' } })
 
   const all = { storeOrders: 'all', since: 0, after: 0, count: 10 } as const
@@ -434,7 +434,7 @@ t.test('a void order is restocked, owes nothing, and leaves the reports of past 
 
   nextDay()
   await pay({ payment: { ...paid, isVoid: true }, change: { state: 'cancelled' } })
-  t.equal(ledger.product('Tux')?.quantity, 5)
+  t.equal(ledger.product('Tux')?.balance, 5)
   t.strictSame(await listOwed(), [])
 
   const empty = { sales: [], refunded: 0, chargedBack: 0, tax: 0, extras: [], otherExtras: 0, payments: [], next: null }

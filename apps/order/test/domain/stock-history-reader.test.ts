@@ -172,7 +172,7 @@ t.test('after random activity, the changes in each history add up to the current
     const changes = await readHistory(name, 7)
     const quantities = changes.map(({ quantity }) => quantity)
     const quantitiesBefore = changes.map(({ quantity, change }) => quantity - change)
-    t.strictSame([...quantities, 0], [ledger.product(name)?.quantity, ...quantitiesBefore], `${name}, SEED=${seed}`)
+    t.strictSame([...quantities, 0], [ledger.product(name)?.balance, ...quantitiesBefore], `${name}, SEED=${seed}`)
   }
 
   t.equal(await reader.read({ changesOf: 'Yeti', count: 1 }), null)

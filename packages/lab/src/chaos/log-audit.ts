@@ -63,7 +63,7 @@ export function auditLog(entries: readonly LogEntry[], acknowledged: readonly Ac
     keyByNumber.set(order.number, key)
   }
 
-  const stock = new Map(Array.from(shop.products, ([name, { quantity }]) => [name, quantity]))
+  const stock = new Map(Array.from(shop.products, ([name, { balance }]) => [name, Math.max(0, balance)]))
   return { ...counts, stock, examples }
 }
 
