@@ -115,6 +115,7 @@ const permissionsTable = `
   GET    /orders/1/address                    o     a
   PUT    /orders/1/address                    o     a
   DELETE /orders/1/address                    o     a
+  POST   /orders/1/replacements               o     a
   PUT    /orders/1/note                       o     a
   GET    /page/orders/1/buyer-history         o     a
   POST   /page/orders/1/settle                o     a

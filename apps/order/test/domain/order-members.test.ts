@@ -13,12 +13,17 @@ const line = { name: 'Tux', quantity: 1, price: testPrice }
 const members = {
   lines: { format: 2, value: [line], other: { lines: [{ ...line, quantity: 2 }] } },
   keepPrices: { format: 2, value: true, other: { lines: [{ ...line, price: 1 }] }, stored: { lines: [line] } },
-  hold: { format: 2, value: 60, other: { hold: 61 }, stored: { until: startTime + 60_000 } },
+  hold: { format: 2, value: 60, other: { hold: 61 }, stored: { until: Date.parse(startTime) + 60_000 } },
   reference: { format: 3, value: 'A-1', other: { reference: 'A-2' } },
   customer: { format: 3, value: 'c1', other: { customer: 'c2' } },
   data: { format: 3, value: { gift: 'yes' }, other: { data: { gift: 'no' } } },
   extras: { format: 4, value: [{ title: 'Shipping', price: 5 }], other: { extras: [] } },
   packed: { format: 4, value: false, other: { packed: true } },
+  replaces: {
+    format: 10,
+    value: { order: 7, items: [{ from: 7, sku: 'Tux', back: 0 }] },
+    other: { replaces: undefined },
+  },
 }
 
 t.test('the table has every member of the order command', async t => {

@@ -10,6 +10,7 @@ import {
   type ShopTimeZone,
   sumLineItems,
 } from '@bazaar/contract'
+import { isFreeReplacement } from '@bazaar/contract/api/replacements'
 import { getDisplayZone } from '@bazaar/contract/util/days'
 import { createLocalTimeFormatter, escapeSpreadsheetText, formatCsv } from '@bazaar/products'
 import {
@@ -190,7 +191,8 @@ export function formatOrdersCsv(orders: readonly OrderDetails[], zone: ShopTimeZ
 }
 
 /** Returns the `type` through `returned` columns for each of an order's line items and adjustments. */
-function listItemCells({ type = 'buy', lines, extras = [] }: OrderDetails): (string | number)[][] {
+function listItemCells(order: OrderDetails): (string | number)[][] {
+  const { type = isFreeReplacement(order) ? 'replacement' : 'buy', lines, extras = [] } = order
   const lineItems = lines.map(line => {
     const total = sumLineItems([line], () => line.quantity)
     return [type, escapeSpreadsheetText(line.name), line.quantity, line.price, total, line.returned]

@@ -9,6 +9,7 @@ const holdLabels: Readonly<Record<HoldReason, string>> = {
   unpaid: 'unpaid',
   refunding: 'being refunded',
   mismatch: 'check the payment',
+  original: 'check the original order',
 }
 
 /** Such as `on hold: withdrawn`. Null if the order isn't on hold. */

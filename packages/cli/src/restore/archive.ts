@@ -18,6 +18,7 @@ import {
   ShopTimeline,
   startOfDay,
 } from '@bazaar/contract'
+import { getReplacedNumber } from '@bazaar/contract/api/replacements'
 import { CommandLineError } from '@bazaar/terminal'
 import { copyBodiesWithoutArchivedBuyers, withReplacedBody } from './archived-buyers.ts'
 
@@ -94,6 +95,7 @@ async function planArchive(entries: AsyncIterable<LogEntry>, cutoffMs: number): 
   let cutoff: Cutoff = { lastIndex: 0, lastOrder: 0, position: 0, at: 0 }
   const retainedOrders = new Set<number>()
   const purchaseLimits = new PurchaseLimitTracker()
+  const originals = new Map<number, number>()
 
   for await (const entry of entries) {
     const candidate = advanceCutoff(cutoff, entry)
@@ -103,12 +105,21 @@ async function planArchive(entries: AsyncIterable<LogEntry>, cutoffMs: number): 
     if (entry.type === 'product' && entry.perCustomer !== undefined) {
       purchaseLimits.setLimit(entry.name, entry.perCustomer)
     }
-    if (entry.type !== 'order' || entry.number > cutoff.lastOrder) continue
+    if (entry.type !== 'order') continue
+
+    const original = getReplacedNumber(entry)
+    if (original !== null) originals.set(entry.number, original)
+    if (entry.number > cutoff.lastOrder) continue
 
     if (isBeforeCutoff && !isOpen(entry)) retainedOrders.delete(entry.number)
     else retainedOrders.add(entry.number)
     purchaseLimits.recordOrder(entry)
   }
+
+  // An order and its replacements are archived together, or not at all.
+  for (const [number, original] of originals)
+    if (number > cutoff.lastOrder || retainedOrders.has(number)) retainedOrders.add(original)
+  for (const [number, original] of originals) if (retainedOrders.has(original)) retainedOrders.add(number)
 
   purchaseLimits.assertAllRetained(retainedOrders)
   return { cutoff, retainedOrders }

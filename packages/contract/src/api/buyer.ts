@@ -143,6 +143,10 @@ export const OrderWithBuyer = Type.Object(
     note: Type.Optional(Type.String({ description: "The staff note. It's erased together with the buyer." })),
     withdrawnItems: optional(Type.Array(WithdrawnItems), 'What the buyer named in partial withdrawals.'),
     isErased: Type.Optional(Type.Literal(true, { description: "The buyer's data has been erased." })),
+    isReplacementOnHold: optional(
+      Type.Literal(true),
+      "Don't ship this replacement: its original is canceled, fully refunded, disputed, or withdrawn.",
+    ),
   },
   { title: 'OrderWithBuyer', examples: [{ ...examplePaidOrder, buyer: exampleBuyer }] },
 )

@@ -18,6 +18,7 @@ export interface StatusOrder extends Pick<OrderDetails, 'refundPurposes' | 'waiv
   readonly packed?: boolean | undefined
   readonly data?: Readonly<Record<string, string>> | undefined
   readonly refunded?: number
+  readonly isReplacementOnHold?: true | undefined
   readonly paid?: number | undefined
   readonly paidAt?: string | null | undefined
   readonly payment?: (OrderPayment & Pick<PaymentDetails, 'requestedRefundTotal' | 'unconfirmedRefund'>) | null
@@ -25,15 +26,17 @@ export interface StatusOrder extends Pick<OrderDetails, 'refundPurposes' | 'waiv
 
 /**
  * `refunding`: all of the money is on its way back. `mismatch`: the seller has to check the payment first (see
- * `payment.mismatch`).
+ * `payment.mismatch`). `original`: the order replaces items of a sale that is no longer intact.
  */
-export type HoldReason = 'withdrawn' | 'disputed' | 'unpaid' | 'refunding' | 'mismatch'
+export type HoldReason = 'withdrawn' | 'disputed' | 'unpaid' | 'refunding' | 'mismatch' | 'original'
 
 /** Why an order must stay out of packing slips, label exports and bulk shipping. Null once it's shipped or closed. */
 export function getHoldReason(order: StatusOrder): HoldReason | null {
   const { state, packed, payment } = order
   if (state === 'held') return 'unpaid'
-  if (state !== 'placed' || packed === true || !payment) return null
+  if (state !== 'placed' || packed === true) return null
+  if (order.isReplacementOnHold) return 'original'
+  if (!payment) return null
 
   if (payment.dispute !== undefined) return 'disputed'
 
@@ -42,6 +45,13 @@ export function getHoldReason(order: StatusOrder): HoldReason | null {
   if ((isWhollyWithdrawn && payment.withdrawalResolvedAt === undefined) || hasOpenWithdrawal(order)) return 'withdrawn'
   if (isBeingFullyRefunded(order)) return 'refunding'
   return payment.mismatch === undefined ? null : 'mismatch'
+}
+
+/** Whether an order is paid, and not canceled, fully refunded, disputed, or openly withdrawn. */
+export function isSaleIntact(order: StatusOrder): boolean {
+  const { state, payment } = order
+  if (state !== 'placed' || payment?.dispute || payment?.chargedBack) return false
+  return !isBeingFullyRefunded(order) && !hasOpenWithdrawal(order)
 }
 
 /** Whether a paid order has items left to ship or hand over. It may be on hold. */

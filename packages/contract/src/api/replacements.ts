@@ -1,24 +1,33 @@
-// A replacement is a new order at no charge for items of a shipped one. Its idempotency key marks it, because a key
-// never changes, and integrations may use any reference or data.
+// A replacement is a linked order at no charge. The original keeps the money and the buyer.
+import type { Buyer } from './buyer.ts'
 import { parseScopedKey } from './idempotency-key.ts'
+import { calculateOrderTotal } from './money.ts'
+import type { OrderDetails } from './order.ts'
+import { isPickup, isSaleIntact, type StatusOrder } from './order-status.ts'
 
-/** Any number of up to 15 digits is a safe integer. */
-const replacementKeyPattern = /^page-replace-([1-9]\d{0,14})-./
+/** An order from the API or the log. A later log entry has the order's own key in `orderKey`. */
+type LinkedOrder = Pick<OrderDetails, 'replaces' | 'key' | 'reference'> & { orderKey?: string }
 
-export function createReplacementKey(original: number, random: string): string {
-  return `page-replace-${original}-${random}`
+/** Version 1.8 marked a replacement only by such a key and its reference. 15 digits are always a safe integer. */
+const legacyKeyPattern = /^page-replace-([1-9]\d{0,14})-./
+
+/** References are indexed, so an order finds its replacements by this one. Integrations may use it too. */
+export const getReplacementReference = (original: number): string => `R-${original}`
+
+/** The original's number, or null unless the order is a replacement. */
+export function getReplacedNumber({ replaces, reference, key = '', orderKey = key }: LinkedOrder): number | null {
+  if (replaces !== undefined) return replaces.order
+  if (reference === undefined) return null
+
+  const number = Number(legacyKeyPattern.exec(parseScopedKey(orderKey).key)?.[1])
+  return number && reference === getReplacementReference(number) ? number : null
 }
 
-/**
- * Takes a key as the API shows it or as the log stores it, and returns null unless it's a replacement's. A client
- * without a token can give a single-product order any key, so the caller must rule out such orders.
- */
-export function getReplacedOrderNumber(key: string | null | undefined): number | null {
-  const match = replacementKeyPattern.exec(parseScopedKey(key ?? '').key)
-  return match === null ? null : Number(match[1])
-}
+/** Such an order is no sale. Only a replacement in version 1.8's form can have a price. */
+export const isFreeReplacement = (order: LinkedOrder & Pick<StatusOrder, 'lines' | 'extras'>): boolean =>
+  getReplacedNumber(order) !== null && calculateOrderTotal(order) === 0
 
-/** References are indexed, so an order finds its replacements by this one. */
-export function getReplacementReference(original: number): string {
-  return `R-${original}`
+export function isReplaceable(order: StatusOrder & LinkedOrder, buyer: Buyer | null | undefined): boolean {
+  const isShipped = order.packed === true && !isPickup(order) && Boolean(buyer?.address?.line1)
+  return isShipped && isSaleIntact(order) && !order.payment?.isTest && getReplacedNumber(order) === null
 }

@@ -176,6 +176,16 @@ export const BuyerOrder = Type.Object(
     shippedAt: member(nullable(Type.String()), 'When the order shipped, in ISO 8601.'),
     isPickedUp: Type.Optional(Type.Boolean({ description: 'True once the buyer has picked up the order.' })),
     tracking: member(nullable(TrackingDetails), "The shipment's tracking details."),
+    replacements: optional(
+      Type.Array(
+        Type.Object({
+          lines: member(Type.Array(OrderLine), 'The new items.'),
+          shippedAt: member(nullable(Type.String()), 'When they shipped, in ISO 8601.'),
+          tracking: member(nullable(TrackingDetails), "The shipment's tracking details."),
+        }),
+      ),
+      'The replacements that have shipped or are about to, if any. The oldest comes first.',
+    ),
     shippingAddress: Type.Union([Type.Object({ name: Buyer.properties.name, ...Address.properties }), Type.Null()], {
       description: "Null for pickup, and after the buyer's data was erased.",
     }),

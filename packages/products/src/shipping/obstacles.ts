@@ -45,6 +45,11 @@ function describeHold(reason: HoldReason, number: number): string {
       return phrase('Order #{number} is on hold because it isn’t paid yet.', { number })
     case 'refunding':
       return phrase('Order #{number} is on hold because it’s being refunded in full.', { number })
+    case 'original':
+      return phrase(
+        'Order #{number} is on hold because the order that it replaces was canceled, refunded, disputed, or withdrawn.',
+        { number },
+      )
     case 'mismatch':
       return phrase('Order #{number} is on hold because its payment needs review.', { number })
   }

@@ -42,12 +42,15 @@ export class SearchIndex {
   readonly #products = new Map<string, IndexedProduct[]>()
   /** By page number. */
   readonly #blocks = new Map<number, Block>()
+  /** Each replacement's original, which has its buyer. */
+  readonly #originals = new Map<number, number>()
   #lastOrderNumber = 0
 
   /** Takes each entry of the order log once, in sequence. */
   apply(entry: LogEntry): void {
     if (entry.type === 'product') this.#updateProduct(entry)
     if (entry.type === 'order') this.#setOrder(entry.number, this.#describeOrder(entry))
+    if (entry.type === 'order' && entry.replaces) this.#originals.set(entry.number, entry.replaces.order)
     if (entry.type === 'buy' || entry.type === 'sell') {
       this.#setOrder(entry.number, { products: [this.#getProduct(entry.name, entry.number)], text: '', note: '' })
     }
@@ -82,10 +85,16 @@ export class SearchIndex {
       }
     }
 
+    for (const [number, original] of this.#originals) {
+      const order = this.#blocks.get(getPageNumber(number))?.orders[number % ordersPerBuyerPage]
+      const buyerText = this.#blocks.get(getPageNumber(original))?.buyerTexts[original % ordersPerBuyerPage]
+      if (order !== undefined && matchers.every(matches => matches(number, order, buyerText))) numbers.push(number)
+    }
+
     const loneNumber = words.length === 1 ? words[0]?.orderNumber : null
     if (loneNumber && this.#isTooOld(getPageNumber(loneNumber))) numbers.push(loneNumber)
 
-    return numbers.sort((a, b) => a - b)
+    return numbers.sort((a, b) => a - b).filter((number, index) => number !== numbers[index - 1])
   }
 
   #describeOrder({ number, lines, reference, customer, tracking, data, dataAt }: OrderLogEvent): IndexedOrder {

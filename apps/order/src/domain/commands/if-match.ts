@@ -37,10 +37,23 @@ export function satisfiesIfMatch(ifMatch: string, order: LoggedOrder, change: Or
  * staff can't pay a refund themselves without knowing of one that is pending.
  */
 function serializeContent(order: LoggedOrder, { refundMethod }: OrderChange): string {
-  const { state, until, lines, extras, refunded, waived, packed, tracking, data } = order
+  const { state, until, lines, extras, refunded, waived, packed, tracking, data, replaces } = order
   const payment = getOrderPayment(order)
   const hold = [getHoldReason({ ...order, payment }), payment?.withdrawnAt, payment?.withdrawals]
   const pending = refundMethod && payment?.pendingRefunds
 
-  return JSON.stringify([state, until, lines, extras, refunded, waived, packed, tracking, data, hold, pending])
+  return JSON.stringify([
+    state,
+    until,
+    lines,
+    extras,
+    refunded,
+    waived,
+    packed,
+    tracking,
+    data,
+    replaces,
+    hold,
+    pending,
+  ])
 }

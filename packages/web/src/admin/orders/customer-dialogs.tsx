@@ -56,6 +56,7 @@ export function CustomerDialog({ state, resends = false }: { state: DialogState;
 
   return (
     <OrderDialog state={state} title={title} action={action}>
+      <SharedCustomerHint order={order} />
       <TextField label={t('Name')} {...bind('name')} />
       <div class="pair">
         <TextField
@@ -122,10 +123,15 @@ export function EraseDialog({ state }: { state: DialogState }) {
   const { order } = state
   const { number } = order
 
-  if (order.state === 'held' || hasItemsToShip(order)) {
+  const linked = useReplacements(order).orders.filter(other => getBuyerNumber(other) === getBuyerNumber(order))
+  if (order.state === 'held' || [order, ...linked].some(hasItemsToShip)) {
     return (
       <OrderDialog state={state} title={t('Finish this order first')}>
-        <p>{t('You still need these details to ship the order. You can erase them once it’s shipped or canceled.')}</p>
+        <p>
+          {t(
+            'You still need these details to ship the order or its replacement. You can erase them once it’s shipped or canceled.',
+          )}
+        </p>
       </OrderDialog>
     )
   }
@@ -154,10 +160,19 @@ export function EraseDialog({ state }: { state: DialogState }) {
         )}
       </p>
       <p class="quiet">{t('Stripe and your older backups keep their own copies.')}</p>
+      <SharedCustomerHint order={order} />
       <OtherOrdersNotice order={order} />
     </OrderDialog>
   )
 }
+
+const SharedCustomerHint = ({ order: { replaces } }: { order: OrderWithBuyer }) =>
+  replaces && (
+    <p>{t('This also applies to order #{number}, which has the same customer details.', { number: replaces.order })}</p>
+  )
+
+/** The number of the order that stores this one's customer details. */
+const getBuyerNumber = ({ number, replaces }: OrderWithBuyer): number => replaces?.order ?? number
 
 /** A request to be forgotten covers all of a person's orders, but erasing covers only one. */
 function OtherOrdersNotice({ order }: { order: OrderWithBuyer }) {
@@ -173,7 +188,7 @@ function OtherOrdersNotice({ order }: { order: OrderWithBuyer }) {
       const query = { text: email, tab: 'all', period: 'any', channel: 'all', showsAbandoned: true } as const
       const { data } = await fetchOrderPage(query, newestCursor, maxOrdersPerPage)
       const others = data.filter(
-        ({ number, buyer }) => number !== order.number && buyer?.email?.toLowerCase() === email,
+        other => getBuyerNumber(other) !== getBuyerNumber(order) && other.buyer?.email?.toLowerCase() === email,
       )
       setSameEmailNumbers(others.map(({ number }) => number))
     })
@@ -182,8 +197,10 @@ function OtherOrdersNotice({ order }: { order: OrderWithBuyer }) {
   if (error !== null || replacements.hasFailed)
     return <Notice isAlert title={t('Couldn’t check whether this customer has other orders')} />
 
-  // A replacement and its original belong to one person, even if they have different email addresses, or none.
-  const linked = [getCachedOriginal(order), ...replacements.orders].flatMap(other => (other?.buyer ? other.number : []))
+  // A replacement from version 1.8 has its own copy of the details, maybe with another email address.
+  const linked = [getCachedOriginal(order), ...replacements.orders].flatMap(other =>
+    other?.buyer && getBuyerNumber(other) !== getBuyerNumber(order) ? other.number : [],
+  )
   const numbers = [...new Set([...sameEmailNumbers, ...linked])]
   if (numbers.length === 0) return null
 

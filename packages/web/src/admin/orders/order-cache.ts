@@ -1,11 +1,12 @@
 import type { OrderWithBuyer } from '@bazaar/contract'
 import { maxOrdersPerPage } from '@bazaar/contract/api/limits'
 import { hasItemsToShip, isAwaitingPickup } from '@bazaar/contract/api/order-status'
+import { getReplacedNumber } from '@bazaar/contract/api/replacements'
 import { computed, signal } from '@preact/signals'
 import { apiGet, apiGetAll, catchApiError, requestConcurrently, startPolling } from '../../shared/api.ts'
 import { subscribeToEvents } from '../../shared/event-stream.ts'
 import { buildHref, replaceRoute, route } from '../state/router.ts'
-import { getReplacedNumber, getVersionNumber, isAdminOrder } from './order-helpers.ts'
+import { getVersionNumber, isAdminOrder } from './order-helpers.ts'
 import { getOutstandingRefund } from './refund-plan.ts'
 
 /** Order events are applied in batches, because a busy shop changes a thousand orders per second. */
@@ -154,7 +155,7 @@ export function cacheFetchedOrders(orders: readonly OrderWithBuyer[]): void {
 const hasPersonalData = ({ buyer, note, isErased }: OrderWithBuyer): boolean =>
   (buyer ?? note ?? isErased) !== undefined
 
-/** Personal data isn't part of an order's version, so it's chosen separately from the newest version of the rest. */
+/** Personal data and a replacement's hold aren't part of an order's version, so they're chosen separately. */
 function mergeIntoCache(
   orders: readonly OrderWithBuyer[],
   choosePersonalData: (order: OrderWithBuyer, cached: OrderWithBuyer) => OrderWithBuyer,
@@ -166,8 +167,17 @@ function mergeIntoCache(
 
     // Erasure is final, so a response that was already on its way can't bring the data back.
     const source = cached.isErased && !order.isErased ? cached : choosePersonalData(order, cached)
-    const { buyer, payerName, language, note, withdrawnItems, isErased } = source
-    cache.set(order.number, { ...newest, buyer, payerName, language, note, withdrawnItems, isErased })
+    const { buyer, payerName, language, note, withdrawnItems, isErased, isReplacementOnHold } = source
+    cache.set(order.number, {
+      ...newest,
+      buyer,
+      payerName,
+      language,
+      note,
+      withdrawnItems,
+      isErased,
+      isReplacementOnHold,
+    })
   }
 
   if (cache.size > maxCachedOrders) {
@@ -180,14 +190,19 @@ function mergeIntoCache(
   cachedOrders.value = cache
 }
 
-/** Caches the changed orders that a view needs. Returns the numbers of those whose buyer has yet to be fetched. */
+/** Caches the changed orders that a view needs. Returns the numbers of the orders whose buyer or hold must be fetched. */
 export function cacheOrderEvents(changedOrders: readonly OrderWithBuyer[]): number[] {
   // Once an order is cached, its later events in the same batch count too.
   const openNumbers = new Set(changedOrders.filter(needsAction).map(({ number }) => number))
   const relevant = changedOrders.filter(({ number }) => cachedOrders.peek().has(number) || openNumbers.has(number))
   if (relevant.length > 0) cacheOrders(relevant)
 
-  return relevant.map(({ number }) => number).filter(isBuyerMissing)
+  const changed = new Set(changedOrders.map(({ number }) => number))
+  const replacements = ordersToShip.peek().filter(order => {
+    const original = getReplacedNumber(order)
+    return original !== null && (changed.has(original) || changed.has(order.number))
+  })
+  return [...relevant.filter(({ number }) => isBuyerMissing(number)), ...replacements].map(({ number }) => number)
 }
 
 function isBuyerMissing(number: number): boolean {

@@ -1,6 +1,7 @@
 import type { OrderWithBuyer } from '@bazaar/contract'
 import { maxOrdersPerPage } from '@bazaar/contract/api/limits'
 import { getSaleTime } from '@bazaar/contract/api/order-status'
+import { getReplacedNumber } from '@bazaar/contract/api/replacements'
 import { escapeSpreadsheetText, formatCsv } from '@bazaar/products'
 import { t } from '../../shared/i18n.ts'
 import { decimalSeparator, formatTimeOfDay, toShopDate } from '../state/format.ts'
@@ -51,6 +52,8 @@ const saleTimeColumns: readonly Column[] = [
   [t('Sale time'), order => formatTimeOfDay(getSaleTime(order) ?? null)],
 ]
 
+const replacesColumn: Column = [t('Replacement for'), getReplacedNumber]
+
 /** Downloads every order that matches the query, including those that the list hasn't loaded. */
 export async function exportOrders(query: OrderListFilter): Promise<void> {
   const ordersByNumber = new Map<number, OrderWithBuyer>()
@@ -64,6 +67,7 @@ export async function exportOrders(query: OrderListFilter): Promise<void> {
   const orders = [...ordersByNumber.values()]
   const isUsed = ([, getValue]: Column) => orders.some(getValue)
   const usedColumns = [...columns, ...optionalColumns.filter(isUsed), taxColumn, ...saleTimeColumns.filter(isUsed)]
+  if (isUsed(replacesColumn)) usedColumns.push(replacesColumn)
   const rows = orders.map(order => toRow(order, usedColumns))
   const headings = usedColumns.map(([heading]) => heading)
   downloadCsv(`orders-${today.peek()}.csv`, formatCsv([headings, ...rows], decimalSeparator))

@@ -1,7 +1,7 @@
 import type { OrderDetails, OrderLine, OrderWithBuyer, RefundMethod } from '@bazaar/contract'
 import { sumIssuedRefunds } from '@bazaar/contract/api/money'
 import { storeKeyPrefix } from '@bazaar/contract/api/order-status'
-import { getReplacedOrderNumber } from '@bazaar/contract/api/replacements'
+import { getReplacedNumber } from '@bazaar/contract/api/replacements'
 import { getOriginalNumber } from '@bazaar/contract/log/original-numbers'
 import { isStoreAdjustment } from '../../shared/adjustments.ts'
 import { t } from '../../shared/i18n.ts'
@@ -56,10 +56,6 @@ export const isOnlineOrder = ({ key, payment }: OrderDetails): boolean =>
 /** Whether the order has this number, or had it before a restore. */
 export const isKnownAs = (order: OrderDetails, number: number | null): boolean =>
   order.number === number || getOriginalNumber(order) === number
-
-/** Null unless the order is a replacement. A guest can choose any key, but only staff can add a reference. */
-export const getReplacedNumber = ({ key, reference }: OrderDetails): number | null =>
-  reference === undefined ? null : getReplacedOrderNumber(key)
 
 export const isReplacement = (order: OrderDetails): boolean => getReplacedNumber(order) !== null
 

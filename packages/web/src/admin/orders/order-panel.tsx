@@ -88,7 +88,7 @@ function OrderDetailsPanel({ order, loadError }: { order: OrderWithBuyer } & Slo
       {loadError}
       <ActionError error={controls.error} />
       <OrderNotices order={order} controls={controls} emails={emails} />
-      <ReplacementLinks order={order} />
+      <ReplacementLinks order={order} controls={controls} />
       <OrderActions order={order} controls={controls} />
     </>
   )

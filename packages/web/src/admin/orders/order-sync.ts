@@ -51,7 +51,11 @@ async function loadChanges({ position, index }: Cursor): Promise<Cursor | null> 
 
   const withoutBuyers = cacheOrderEvents(events.data.map(({ position: _, ...order }): OrderWithBuyer => order))
   const changedPages = new Set(changes.buyerPages)
-  const onChangedPages = [...cachedOrders.peek().keys()].filter(number => changedPages.has(getBuyerPage(number)))
+  const onChangedPages = [...cachedOrders.peek().values()]
+    .filter(({ number, replaces }) =>
+      [number, replaces?.order ?? number].some(other => changedPages.has(getBuyerPage(other))),
+    )
+    .map(({ number }) => number)
   await requestConcurrently([...Map.groupBy([...withoutBuyers, ...onChangedPages], getBuyerPage).values()], loadBuyers)
 
   return { position: events.next, index: changes.index }

@@ -1,48 +1,53 @@
 import type { OrderDetails, OrderLine } from '@bazaar/contract'
-import { createReplacementKey, getReplacedOrderNumber } from '@bazaar/contract/api/replacements'
+import { sumAmounts } from '@bazaar/contract/api/money'
+import { countReplaceable } from '@bazaar/contract/api/sent-items'
 import { useState } from 'preact/hooks'
-import { generateRandomId, requestConcurrently } from '../../shared/api.ts'
+import { generateIdempotencyKey, requestConcurrently } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
 import { QuantityStepper } from '../../shared/ui/components.tsx'
 import { useAsyncData } from '../../shared/ui/hooks.ts'
+import { formatCurrency } from '../state/format.ts'
 import { fetchListingBySku } from '../state/listing-state.ts'
-import { finishedListeners, isNoticePending, type OutboxRequest, outboxNotices } from '../state/outbox.ts'
+import { finishedListeners, hasPendingRequest, sendMutation } from '../state/outbox.ts'
 import { areProductsLoaded, products } from '../state/product-state.ts'
 import { route } from '../state/router.ts'
+import { Checkbox } from '../ui/form.tsx'
+import { Notice } from '../ui/layout.tsx'
 import { showToast } from '../ui/toast-state.ts'
 import { BuyerAddress } from './address.tsx'
-import { cachedOrders, cacheOrders } from './order-cache.ts'
+import { cachedOrders, cacheOrders, getCachedOriginal, loadOrder } from './order-cache.ts'
 import { ActionError, closeDialog, type DialogState, OrderDialog } from './order-dialog.tsx'
 import { getLineTitle } from './order-helpers.ts'
-import { describeLine, ItemRow } from './order-items.tsx'
+import { ItemRow } from './order-items.tsx'
+import { assertSameVersion, updateOrderIfUnchanged } from './order-updates.ts'
 import { loadSkusWithoutShipping, needsShipping } from './parcel-contents.ts'
 import { getOutstandingRefund } from './refund-plan.ts'
 import { ReplacementList, useReplacements } from './replacement-links.tsx'
-import {
-  canReplace,
-  countAvailableUnits,
-  getFirstOrderNumber,
-  notReplaceableMessage,
-  type ReplacementLine,
-  sendReplacement,
-} from './replacements.ts'
+import { canReplace, getFirstOrderNumber, getReturnedValue, type Item } from './replacements.ts'
 import { EarlierRefunds } from './stripe-check.tsx'
 
 type Variant = { name: string; label: string }
 
+/** Units that can be replaced, and what the seller has chosen to send for them. */
+type Row = { id: string; item: Item; wasReturned: boolean; units: number } & Choice
+type Choice = { name: string; quantity: number }
+
 export function ReplacementDialog({ state }: { state: DialogState }) {
   const { order } = state
-  const original = getFirstOrderNumber(order)
-  const [key] = useState(() => createReplacementKey(original, generateRandomId()))
-  const [choicesBySku, setChoices] = useState<ReadonlyMap<string, ReplacementLine>>(new Map())
-  const { data: variantsBySku, error } = useAsyncData(() => fetchVariants(order), [])
+  const original = getCachedOriginal(order) ?? order
+  const [key] = useState(generateIdempotencyKey)
+  const [choices, setChoices] = useState<ReadonlyMap<string, Choice>>(new Map())
+  const [isOldBack, setOldBack] = useState(false)
   const earlier = useReplacements(order)
+  const lines = earlier.items.map(({ line }) => line)
+  const { data: variantsBySku, error } = useAsyncData(() => fetchVariants(lines), [lines.length])
+
   const title = t('Send a replacement')
 
   if (!canReplace(order)) {
     return (
       <OrderDialog state={state} title={title}>
-        {state.error === null && <p>{notReplaceableMessage}</p>}
+        {state.error === null && <p>{t('You can’t send a replacement for this order in its current state.')}</p>}
       </OrderDialog>
     )
   }
@@ -55,81 +60,125 @@ export function ReplacementDialog({ state }: { state: DialogState }) {
     )
   }
 
-  // After a reload, the outbox may still be sending the replacement of an earlier dialog, which had another key.
-  const isSending = outboxNotices.value.some(notice => isNoticePending(notice) && isReplacing(notice.request, order))
-  const chosen = [...choicesBySku.values()].filter(({ quantity }) => quantity > 0)
-  const action = {
-    label: t('Create replacement'),
-    isDisabled: chosen.length === 0 || isSending,
-    run: () => sendReplacement(order.number, chosen, key),
+  const rows = listRows(earlier.items, choices)
+  const chosen = rows.filter(({ quantity }) => quantity > 0)
+  const hasRepeatedSku = new Set(chosen.map(({ name }) => name)).size < chosen.length
+  const hasOldItems = chosen.some(({ wasReturned }) => !wasReturned)
+  const returned = chosen.filter(({ item, wasReturned }) => wasReturned && item.unrecorded === 0)
+  const returnedValue = getReturnedValue(
+    original,
+    returned.map(({ item, quantity }) => [item, quantity]),
+  )
+  const settledAmount = Math.min(returnedValue, getOutstandingRefund(original))
+
+  const send = async () => {
+    if (settledAmount > 0) assertSameVersion(original, await loadOrder(original.number))
+    const replacement = await sendReplacement(original.number, chosen, key)
+
+    // The dialog has closed by now. If one of these steps fails, the order offers it again.
+    if (isOldBack && hasOldItems)
+      await updateOrderIfUnchanged(replacement, { back: chosen.map(({ quantity }) => quantity) })
+    if (settledAmount > 0)
+      await updateOrderIfUnchanged(original, { waived: sumAmounts([original.waived ?? 0, settledAmount]) })
   }
+
+  // After a reload, the outbox may still be sending the replacement of an earlier dialog, which had another key.
+  const isDisabled = chosen.length === 0 || hasRepeatedSku || hasPendingRequest(`/orders/${original.number}`)
+  const action = { label: t('Create replacement'), isDisabled, run: send }
 
   return (
     <OrderDialog state={state} title={title} action={action}>
       <ReplacementList {...earlier} />
-      <EarlierRefunds order={order} />
-      {getOutstandingRefund(order) > 0 && (
-        <p>{t('A refund is still due. If this replacement takes its place, mark the order as settled afterward.')}</p>
-      )}
+      <EarlierRefunds order={original} />
       <ul class="items">
-        {order.lines
-          .filter(({ name }) => needsShipping(name))
-          .map(line => (
-            <ItemChoice
-              key={line.name}
-              line={line}
-              variants={variantsBySku.get(line.name) ?? []}
-              choice={choicesBySku.get(line.name) ?? { name: line.name, quantity: 0 }}
-              otherChoices={chosen.filter(choice => choice !== choicesBySku.get(line.name))}
-              onChange={choice => setChoices(new Map(choicesBySku).set(line.name, choice))}
-            />
-          ))}
+        {rows.map(row => (
+          <ItemChoice
+            key={row.id}
+            row={row}
+            variants={variantsBySku.get(row.item.line.name) ?? []}
+            onChange={choice => setChoices(new Map(choices).set(row.id, choice))}
+          />
+        ))}
       </ul>
+      {rows.length === 0 && (
+        <p>{t('Every item already has a replacement that waits in Ship. To change one, cancel it first.')}</p>
+      )}
+      {hasRepeatedSku && (
+        <Notice isAlert title={t('To send the same variant for two different items, create two replacements.')} />
+      )}
+      {hasOldItems && (
+        <Checkbox
+          checked={isOldBack}
+          onChange={() => setOldBack(!isOldBack)}
+          label={t('The old item is back: restock it')}
+        />
+      )}
+      {settledAmount > 0 && (
+        <p>
+          {t('This takes the place of the {amount} refund that is due.', { amount: formatCurrency(settledAmount) })}
+        </p>
+      )}
       <div>
         <h3>{t('Ship to')}</h3>
-        {order.buyer && <BuyerAddress buyer={order.buyer} />}
+        {original.buyer && <BuyerAddress buyer={original.buyer} />}
       </div>
-      <p class="quiet">
-        {t('This creates an order at no charge, and takes its items from stock. Order #{number} doesn’t change.', {
-          number: original,
-        })}
-      </p>
+      <p class="quiet">{t('This creates an order at no charge, and takes its items from stock.')}</p>
     </OrderDialog>
   )
 }
 
-interface ItemChoiceProps {
-  line: OrderLine
-  variants: readonly Variant[]
-  choice: ReplacementLine
-  otherChoices: readonly ReplacementLine[]
-  onChange: (choice: ReplacementLine) => void
+function listRows(items: readonly Item[], choices: ReadonlyMap<string, Choice>): Row[] {
+  return items.flatMap(item =>
+    [true, false].flatMap(wasReturned => {
+      const id = `${wasReturned} ${item.order.number} ${item.line.name}`
+      const units = needsShipping(item.line.name) ? countReplaceable(item, wasReturned) : 0
+      const { name = item.line.name, quantity = 0 } = choices.get(id) ?? {}
+      return units > 0 ? { id, item, wasReturned, units, name, quantity: Math.min(quantity, units) } : []
+    }),
+  )
 }
 
-function ItemChoice({ line, variants, choice, otherChoices, onChange }: ItemChoiceProps) {
+async function sendReplacement(number: number, rows: readonly Row[], key: string): Promise<OrderDetails> {
+  const lines = rows.map(({ name, quantity, item, wasReturned }) => ({
+    name,
+    quantity,
+    from: item.order.number,
+    sku: item.line.name,
+    wasReturned,
+  }))
+  const description = t('Replacement for order #{number}', { number })
+  const { data } = await sendMutation(description, 'POST', `/orders/${number}/replacements`, { lines }, undefined, key)
+  return data
+}
+
+type ItemChoiceProps = { row: Row; variants: readonly Variant[]; onChange: (choice: Choice) => void }
+
+function ItemChoice({ row, variants, onChange }: ItemChoiceProps) {
+  const { line, paidLine } = row.item
   const product = getLineTitle(line)
-  const getMax = (name: string) => Math.min(line.quantity, countAvailableUnits(name, otherChoices))
+  const detail = `${row.units} × ${formatCurrency(paidLine.price)}${row.wasReturned ? ` · ${t('Already returned')}` : ''}`
+  const getMax = (name: string) => Math.min(row.units, products.value.get(name)?.quantity ?? 0)
   const choose = (name: string, units: number) =>
     onChange({ name, quantity: Math.min(Math.max(0, units), getMax(name)) })
   const addObstacle = (text: string, name: string) => [text, describeObstacle(name)].filter(Boolean).join(' · ')
 
   return (
     <>
-      <ItemRow line={line} detail={addObstacle(describeLine(line, 0), line.name)}>
+      <ItemRow line={line} detail={addObstacle(detail, line.name)}>
         <QuantityStepper
           class="stepper"
           productTitle={product}
-          quantity={choice.quantity}
-          max={getMax(choice.name)}
-          onChange={quantity => choose(choice.name, quantity)}
+          quantity={row.quantity}
+          max={getMax(row.name)}
+          onChange={quantity => choose(row.name, quantity)}
         />
       </ItemRow>
       {variants.length > 1 && (
         <li class="field replacement-variant">
           <select
             aria-label={t('Variant to send for {product}', { product })}
-            value={choice.name}
-            onChange={event => choose(event.currentTarget.value, choice.quantity || 1)}
+            value={row.name}
+            onChange={event => choose(event.currentTarget.value, row.quantity || 1)}
           >
             {variants.map(({ name, label }) => (
               <option key={name} value={name} disabled={describeObstacle(name) !== null}>
@@ -149,8 +198,8 @@ function describeObstacle(name: string): string | null {
   return product.quantity > 0 ? null : t('Sold out')
 }
 
-/** The variants of each ordered SKU's product. */
-async function fetchVariants({ lines }: OrderDetails): Promise<Map<string, Variant[]>> {
+/** The variants of each SKU's product. */
+async function fetchVariants(lines: readonly OrderLine[]): Promise<Map<string, Variant[]>> {
   const variantsBySku = new Map<string, Variant[]>()
   await loadSkusWithoutShipping()
 
@@ -167,13 +216,10 @@ async function fetchVariants({ lines }: OrderDetails): Promise<Map<string, Varia
   return variantsBySku
 }
 
-const isReplacing = ({ path, key }: OutboxRequest, order: OrderDetails): boolean =>
-  path === '/orders' && getReplacedOrderNumber(key) === getFirstOrderNumber(order)
-
 // After a reload, the outbox resends the request, and no dialog awaits it. So this listener closes the dialog.
 finishedListeners.push((request, response) => {
   const replacement = (response as { data?: OrderDetails } | null)?.data
-  if (!replacement?.number || !isReplacing(request, replacement)) return
+  if (!replacement?.replaces || request.method !== 'POST') return
 
   cacheOrders([replacement])
   showToast(t('Replacement #{number} is waiting in Ship.', { number: replacement.number }))
@@ -181,5 +227,6 @@ finishedListeners.push((request, response) => {
   // Right after a reload, the open order may not have loaded yet.
   const openNumber = Number(route.peek().itemId)
   const openOrder = cachedOrders.peek().get(openNumber)
-  if (openOrder === undefined || isReplacing(request, openOrder)) closeDialog(openNumber, 'replace')
+  if (openOrder === undefined || getFirstOrderNumber(openOrder) === replacement.replaces.order)
+    closeDialog(openNumber, 'replace')
 })

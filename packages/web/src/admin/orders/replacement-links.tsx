@@ -1,18 +1,27 @@
 /** Links an order and its replacements to each other. */
 import type { OrderDetails, OrderWithBuyer } from '@bazaar/contract'
 import { hasItemsToShip } from '@bazaar/contract/api/order-status'
+import { getReplacedNumber } from '@bazaar/contract/api/replacements'
+import { listSentItems } from '@bazaar/contract/api/sent-items'
 import { t } from '../../shared/i18n.ts'
 import { useAsyncData } from '../../shared/ui/hooks.ts'
 import { buildHref } from '../state/router.ts'
 import { Notice } from '../ui/layout.tsx'
-import { cachedOrders } from './order-cache.ts'
-import { getReplacedNumber, summarizeLines } from './order-helpers.ts'
+import { ExchangeSteps } from './exchange-steps.tsx'
+import type { OrderControls } from './order-actions.tsx'
+import { cachedOrders, getCachedOriginal } from './order-cache.ts'
+import { summarizeLines } from './order-helpers.ts'
 import { getOrderStatus } from './order-status.ts'
-import { getFirstOrderNumber, loadReplacements } from './replacements.ts'
+import { getFirstOrderNumber, type Item, loadReplacements } from './replacements.ts'
+import { listReturnRows, type ReturnRow } from './return-plan.ts'
 
 export interface Replacements {
   /** Oldest first, including canceled ones. */
   readonly orders: readonly OrderWithBuyer[]
+  /** What a return on this order can take back. */
+  readonly rows: readonly ReturnRow[]
+  /** The items of the original and of all its replacements. */
+  readonly items: readonly Item[]
   readonly isLoading: boolean
   readonly hasFailed: boolean
 }
@@ -30,7 +39,10 @@ export function useReplacements(order: OrderDetails): Replacements {
     other => getReplacedNumber(other) === original && other.number !== order.number,
   )
   const orders = [...new Map(known.map(other => [other.number, other])).values()].sort((a, b) => a.number - b.number)
-  return { orders, isLoading: data === null && error === null, hasFailed: error !== null }
+  const all = [...orders, order].sort((a, b) => a.number - b.number)
+  const items = listSentItems(getCachedOriginal(order) ?? order, all)
+  const isLoading = data === null && error === null
+  return { orders, rows: listReturnRows(order, orders), items, isLoading, hasFailed: error !== null }
 }
 
 export function ReplacementList({ orders, hasFailed }: Replacements) {
@@ -48,15 +60,28 @@ export function ReplacementList({ orders, hasFailed }: Replacements) {
   ))
 }
 
-export function ReplacementLinks({ order }: { order: OrderDetails }) {
+export function ReplacementLinks({ order, controls }: { order: OrderWithBuyer; controls: OrderControls }) {
   const replacements = useReplacements(order)
   const number = getReplacedNumber(order)
-  if (number === null) return <ReplacementList {...replacements} />
 
   return (
-    <Notice isNeutral>
-      <a href={buildHref('orders', number)}>{t('Replacement for order #{number}', { number })}</a>
-      <small>{t('The payment and any refunds belong to that order.')}</small>
-    </Notice>
+    <>
+      {order.isReplacementOnHold && hasItemsToShip(order) && (
+        <Notice title={t('The original order was canceled, refunded, disputed, or withdrawn')}>
+          {t('This replacement is on hold. Cancel it to put its items back in stock.')}
+        </Notice>
+      )}
+      {number === null ? (
+        <ReplacementList {...replacements} />
+      ) : (
+        <Notice isNeutral>
+          <a href={buildHref('orders', number)}>{t('Replacement for order #{number}', { number })}</a>
+          <small>{t('The payment and any refunds belong to that order.')}</small>
+        </Notice>
+      )}
+      {!replacements.isLoading && !replacements.hasFailed && (
+        <ExchangeSteps order={order} items={replacements.items} controls={controls} />
+      )}
+    </>
   )
 }

@@ -1,50 +1,28 @@
-/** A replacement is a new order at no charge. Its key names the original order, which keeps the money. */
+/** A replacement is a new order at no charge. The original order keeps the money. */
 import type { OrderDetails, OrderWithBuyer } from '@bazaar/contract'
 import { maxOrdersPerPage } from '@bazaar/contract/api/limits'
-import { hasOpenWithdrawal, isPickup, sumPaidBack } from '@bazaar/contract/api/order-status'
-import { getReplacementReference } from '@bazaar/contract/api/replacements'
-import { ApiRequestError, apiGetAll } from '../../shared/api.ts'
-import { t } from '../../shared/i18n.ts'
-import { sendOrder } from '../state/outbox.ts'
-import { products } from '../state/product-state.ts'
-import { cacheFetchedOrders, getCachedOriginal, loadOrder } from './order-cache.ts'
-import { getReplacedNumber } from './order-helpers.ts'
-import { isRefundUnderway } from './order-status.ts'
+import { calculateReturnedValue, roundUpRefund, sumAmounts } from '@bazaar/contract/api/money'
+import { getReplacedNumber, getReplacementReference, isReplaceable } from '@bazaar/contract/api/replacements'
+import type { SentItem } from '@bazaar/contract/api/sent-items'
+import { apiGetAll } from '../../shared/api.ts'
+import { getShopDecimals } from '../state/format.ts'
+import { cacheFetchedOrders, getCachedOriginal } from './order-cache.ts'
+import { updateOrderIfUnchanged } from './order-updates.ts'
 import { needsShipping } from './parcel-contents.ts'
-import { getRefundableAmount } from './refund-plan.ts'
+import { withReturns } from './refund-plan.ts'
 
-export interface ReplacementLine {
-  readonly name: string
-  readonly quantity: number
-}
-
-export const notReplaceableMessage = t('You can’t send a replacement for this order in its current state.')
+export type Item = SentItem<OrderDetails>
 
 /** The number of the order that was paid for: the original's for a replacement, and otherwise the order's own. */
 export const getFirstOrderNumber = (order: OrderDetails): number => getReplacedNumber(order) ?? order.number
 
 export function canReplace(order: OrderWithBuyer): boolean {
-  const isShipped = order.packed === true && !isPickup(order) && order.lines.some(({ name }) => needsShipping(name))
-  const hasAddress = Boolean(order.buyer?.address?.line1)
-  return isShipped && hasAddress && isSaleIntact(order) && isSaleIntact(getCachedOriginal(order) ?? order)
+  const original = getCachedOriginal(order) ?? order
+  const hasParcel = order.packed === true && order.lines.some(({ name }) => needsShipping(name))
+  return hasParcel && isReplaceable(original, original.buyer)
 }
 
-function isSaleIntact(order: OrderWithBuyer): boolean {
-  const { state, payment, isErased } = order
-  if (state !== 'placed' || isErased || payment?.isTest || payment?.dispute || payment?.chargedBack) return false
-
-  const isFullyRefunded = sumPaidBack(order) > 0 && getRefundableAmount(order) === 0
-  return !isFullyRefunded && !isRefundUnderway(order) && !hasOpenWithdrawal(order)
-}
-
-/** How many units of a SKU the stock and the purchase limit allow, beside the replacement's other lines. */
-export function countAvailableUnits(name: string, otherLines: readonly ReplacementLine[]): number {
-  const { quantity: stock = 0, perCustomer = Infinity } = products.value.get(name) ?? {}
-  const taken = otherLines.filter(line => line.name === name).reduce((sum, { quantity }) => sum + quantity, 0)
-  return Math.max(0, Math.min(stock, perCustomer) - taken)
-}
-
-/** Searches by reference, and then checks each key, because an integration's order may have the same reference. */
+/** Searches by reference, and then checks each order, because an integration's order may have the same reference. */
 export async function loadReplacements(original: number): Promise<OrderWithBuyer[]> {
   const orders = await apiGetAll(`/orders?reference=${getReplacementReference(original)}&limit=${maxOrdersPerPage}`)
   const replacements = orders.filter(order => getReplacedNumber(order) === original)
@@ -52,22 +30,23 @@ export async function loadReplacements(original: number): Promise<OrderWithBuyer
   return replacements
 }
 
-/** Safe to repeat with the same key. @throws ApiRequestError */
-export async function sendReplacement(number: number, lines: readonly ReplacementLine[], key: string): Promise<void> {
-  // Someone may have refunded the order, or corrected or erased its address, since the dialog opened.
-  const order = await loadOrder(number)
-  const original = getFirstOrderNumber(order)
-  if (getCachedOriginal(order) !== undefined) await loadOrder(original)
-  if (order.buyer === undefined || !canReplace(order)) throw new ApiRequestError('INVALID', notReplaceableMessage)
+/** What the customer paid for units whose return the original already counts, with their tax and discount. */
+export function getReturnedValue(original: OrderDetails, returned: readonly (readonly [Item, number])[]): number {
+  const before = returned.reduce(
+    (order, [{ paidLine }, units]) => withReturns(order, new Map([[paidLine.name, -units]])),
+    original,
+  )
+  return roundUpRefund(
+    sumAmounts([calculateReturnedValue(original), -calculateReturnedValue(before)]),
+    original.payment,
+  )
+}
 
-  const body = {
-    lines: lines.map(line => ({ ...line, price: 0 })),
-    keepPrices: true,
-    packed: false,
-    reference: getReplacementReference(original),
-    // A purchase limit needs a customer ID. With a new one, earlier purchases don't count toward it.
-    customer: key,
-  }
-  const address = { resource: 'address', body: order.buyer, what: t('Shipping address') } as const
-  await sendOrder(t('Replacement for order #{number}', { number: original }), body, [address], key)
+/** After another return, the same item's share of a discount may differ by a cent. */
+export const isRoundingError = (amount: number): boolean => Math.abs(amount) <= 1 / 10 ** getShopDecimals()
+
+/** The request has totals, so a repeat or another person's click restocks nothing more. */
+export function restockOldUnit({ order, line }: Item): Promise<OrderDetails> {
+  const back = order.replaces?.items.map((item, index) => item.back + (order.lines[index] === line ? 1 : 0))
+  return updateOrderIfUnchanged(order, { back })
 }

@@ -49,7 +49,7 @@ export function PaymentMethods({ payments }: { payments: readonly Payment[] }) {
   const getLabel = ({ payment = '', isOnline }: Payment) =>
     paymentMethodLabels.get(payment) ?? (isOnline && payment !== 'other' ? t('Online store') : t('Other'))
 
-  // An order at no charge, such as a replacement, has no payment method.
+  // An order at no charge, such as a gift, has no payment method.
   const nonzeroPayments = payments.filter(({ amount }) => amount !== 0)
   const paymentsByMethod = Map.groupBy(nonzeroPayments, getLabel)
   if (paymentsByMethod.size < 2) return null

@@ -39,6 +39,7 @@ export const holdLabels: Readonly<Record<HoldReason, string>> = {
   unpaid: t('Waiting for payment'),
   refunding: t('Refunded in full'),
   mismatch: t('Payment needs review'),
+  original: t('The original order was canceled, refunded, disputed, or withdrawn'),
 }
 
 export const formatOrderTitle = (number: number): string => t('Order #{number}', { number: String(number) })
@@ -51,7 +52,7 @@ export const getRecipient = ({ buyer, reference, number }: OrderWithBuyer): stri
   buyer?.name || reference || formatOrderTitle(number)
 
 export const getShippingMethod = (order: OrderWithBuyer): string =>
-  order.payment?.delivery?.title ?? formatAdjustmentTitles(order)
+  order.payment?.delivery?.title ?? (isReplacement(order) ? t('Replacement') : formatAdjustmentTitles(order))
 
 /** The staff note, and the note that an integration or an older release put into the order's data. */
 export const getNotes = ({ note, data }: OrderWithBuyer): string[] => [note ?? '', data?.note ?? ''].filter(Boolean)

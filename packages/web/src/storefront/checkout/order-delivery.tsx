@@ -5,24 +5,23 @@ import type { CheckoutOrder } from './order-data.ts'
 
 /** Where an order goes and how to follow it, or where to pick it up. */
 export function OrderDelivery({ order }: { order: CheckoutOrder }) {
-  const { delivery, shippingAddress, tracking } = order
+  const { delivery, shippingAddress, tracking, replacements = [] } = order
 
   return (
     <>
-      {tracking && (
-        <div class="notice row wrap between">
-          <span>
-            <b>{t('Tracking number')}</b>
-            <small>{`${tracking.carrier} ${tracking.number}`}</small>
-          </span>
-          {/* Without `noreferrer`, the carrier could see this page's URL, which is the buyer's secret. */}
-          {tracking.url && (
-            <a class="button primary track" href={tracking.url} target="_blank" rel="noreferrer">
-              {t('Track package')}
-            </a>
-          )}
+      {replacements.map((replacement, index) => (
+        <div key={index} class="stack">
+          <div>
+            <h2>{t('Replacement')}</h2>
+            <p class="quiet">
+              {replacement.lines.map(({ name, title = name, quantity }) => `${quantity} × ${title}`).join(', ')}
+            </p>
+          </div>
+          <Tracking tracking={replacement.tracking} />
         </div>
-      )}
+      ))}
+      {tracking && replacements.length > 0 && <h2>{t('First shipment')}</h2>}
+      <Tracking tracking={tracking} />
       {(shippingAddress ?? delivery) && (
         <div class="facts">
           {shippingAddress && (
@@ -46,3 +45,19 @@ export function OrderDelivery({ order }: { order: CheckoutOrder }) {
 }
 
 const joinLines = (lines: readonly (string | null | undefined)[]): string => lines.filter(Boolean).join('\n')
+
+const Tracking = ({ tracking }: Pick<CheckoutOrder, 'tracking'>) =>
+  tracking && (
+    <div class="notice row wrap between">
+      <span>
+        <b>{t('Tracking number')}</b>
+        <small>{`${tracking.carrier} ${tracking.number}`}</small>
+      </span>
+      {/* Without `noreferrer`, the carrier could see this page's URL, which is the buyer's secret. */}
+      {tracking.url && (
+        <a class="button primary track" href={tracking.url} target="_blank" rel="noreferrer">
+          {t('Track package')}
+        </a>
+      )}
+    </div>
+  )

@@ -24,6 +24,13 @@ export function describeOrderStatus(order: CheckoutOrder): [heading: string, det
   if (isWhollyWithdrawn(order)) return [t('We received your withdrawal')]
 
   if (state === 'packed' && needsShipping) {
+    const { replacements = [] } = order
+    if (replacements.some(({ shippedAt }) => shippedAt === null)) return [t('We’re preparing your replacement')]
+
+    const { lines } = replacements.at(-1) ?? order
+    if (lines.every(({ quantity, returned }) => returned === quantity)) return [t('We received your return')]
+    if (replacements.length > 0) return [t('Your replacement is on its way')]
+
     if (order.isPickedUp) return [t('Your order was picked up')]
     if (delivery?.isPickup) return [t('Your order is ready for pickup'), t('Please bring your order number.')]
 

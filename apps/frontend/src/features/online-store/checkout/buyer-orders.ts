@@ -1,5 +1,6 @@
 import {
   BazaarError,
+  type LoggedOrder,
   listWithdrawals,
   rethrowUnexpected,
   type Withdrawal,
@@ -7,6 +8,7 @@ import {
   type WithdrawalRequest,
   wasPaid,
 } from '@bazaar/contract'
+import { hasItemsToShip, isSaleIntact } from '@bazaar/contract/api/order-status'
 import { LRUCache } from 'lru-cache'
 import type { BuyerRecord } from '../../../orders/buyers/buyer-entry.ts'
 import type { PaymentBasics } from '../payments/basics.ts'
@@ -51,6 +53,14 @@ export class BuyerOrders {
 
     // If Stripe is down, the buyer still sees their order as the shop knows it.
     return (await settler.settle(order.number, true).catch(rethrowUnexpected)) ?? order
+  }
+
+  /** The replacements that have shipped, or are about to. */
+  async listReplacements(order: StoreOrder): Promise<LoggedOrder[]> {
+    const replacements = order.packed ? await this.#deps.orders.listReplacements(order) : []
+    return replacements.filter(other =>
+      other.packed ? other.state === 'placed' : hasItemsToShip(other) && isSaleIntact(order),
+    )
   }
 
   /** Records that a buyer withdraws from an order, or from part of it. A retry returns the first receipt. */

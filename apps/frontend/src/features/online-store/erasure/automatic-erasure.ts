@@ -13,6 +13,7 @@ import type { BuyerDirectory } from '../../../orders/buyers/buyer-directory.ts'
 import { hasDataToErase } from '../../../orders/buyers/buyer-entry.ts'
 import type { BuyerRecords } from '../../../orders/buyers/buyer-pages.ts'
 import type { OrderQueries } from '../../../orders/queries.ts'
+import { listOrdersOfBuyer } from '../../../orders/replacements.ts'
 import { type BackgroundDeps, BackgroundTask } from '../../../tasks/background-task.ts'
 
 /** How often the job looks at the setting and the time. */
@@ -73,14 +74,19 @@ export class AutomaticErasure {
     for (const path of paths) {
       const orders = await this.#readUnerasedOrders(path)
 
-      // The owner may have noticed a mistake in the setting, and an erasure can't be undone.
-      if (signal.aborted || getMonths() !== months) return
-
       // The orders after a young one are young too, even if a clock that was behind gave them an old date.
       const youngIndex = orders.findIndex(({ created }) => created > cutoff && created <= wallClock())
       const oldOrders = youngIndex === -1 ? orders : orders.slice(0, youngIndex)
 
-      const dueOrders = oldOrders.filter(order => isErasureDue(order, cutoff))
+      const dueOrders: LoggedOrder[] = []
+      for (const order of oldOrders.filter(order => isErasureDue(order, cutoff))) {
+        const linked = await listOrdersOfBuyer(this.#deps.queries, order)
+        if (linked.every(other => isErasureDue(other, cutoff))) dueOrders.push(...linked)
+      }
+
+      // The owner may have noticed a mistake in the setting, and an erasure can't be undone.
+      if (signal.aborted || getMonths() !== months) return
+
       await Promise.all(dueOrders.map(({ number }) => buyers.eraseAutomatically(number)))
       if (youngIndex !== -1) return
     }

@@ -1,4 +1,5 @@
 import {
+  type Address,
   BazaarError,
   BuyerOrder,
   CheckoutBody,
@@ -9,6 +10,7 @@ import {
   dataEnvelope,
   isAbandonedCart,
   isPickup,
+  type LoggedOrder,
   maxCartLookupItems,
   member,
   rethrowUnexpected,
@@ -158,7 +160,11 @@ export async function buyerOrderRoutes(app: PublicApp, deps: BuyerOrderDeps): Pr
       // The page is still useful without the address, and an open cart has none.
       const order = await buyerOrders.find(page)
       const record = isAbandonedCart(order) ? null : await buyers.get(order.number).catch(rethrowUnexpected)
-      return { data: toBuyerOrder(order, record ?? null, store.settings) }
+      const data = toBuyerOrder(order, record ?? null, store.settings)
+      const replacements = (await buyerOrders.listReplacements(order)).map(other =>
+        toShipment(other, record?.buyer?.address),
+      )
+      return { data: replacements.length === 0 ? data : { ...data, replacements } }
     },
   )
 
@@ -194,7 +200,7 @@ export async function buyerOrderRoutes(app: PublicApp, deps: BuyerOrderDeps): Pr
 
 function toBuyerOrder(order: StoreOrder, record: BuyerRecord | null, settings: StoreSettings): BuyerOrder {
   const buyer = record?.buyer
-  const { number, lines, extras = [], refunded = 0, created, payment } = order
+  const { number, extras = [], refunded = 0, created, payment } = order
   const address = isPickup(order) ? null : (buyer?.address ?? null)
   const state = getBuyerState(order)
 
@@ -203,7 +209,7 @@ function toBuyerOrder(order: StoreOrder, record: BuyerRecord | null, settings: S
     originalNumber: getOriginalNumber(order),
     state,
     isSlow: payment.status === 'processing',
-    lines: [...lines],
+    ...toShipment(order, address),
     extras: [...extras],
     total: calculateOrderTotal(order),
     refunded,
@@ -216,10 +222,16 @@ function toBuyerOrder(order: StoreOrder, record: BuyerRecord | null, settings: S
     createdAt: new Date(created).toISOString(),
     delivery: payment.delivery ?? null,
     terms: getOrderTerms(order, record, settings),
-    shippedAt: order.shipped ? new Date(order.shipped).toISOString() : null,
     ...(isPickedUp(order) && { isPickedUp: true }),
-    tracking: order.tracking ? toTrackingDetails(order.tracking, address) : null,
     shippingAddress: address && { name: buyer?.name ?? null, ...address },
+  }
+}
+
+function toShipment({ lines, shipped, tracking }: LoggedOrder, address: Address | null | undefined) {
+  return {
+    lines: [...lines],
+    shippedAt: shipped ? new Date(shipped).toISOString() : null,
+    tracking: tracking ? toTrackingDetails(tracking, address) : null,
   }
 }
 

@@ -1,5 +1,5 @@
 import type { LoggedOrder } from '@bazaar/contract'
-import { getReplacedOrderNumber } from '@bazaar/contract/api/replacements'
+import { getReplacedNumber } from '@bazaar/contract/api/replacements'
 import type { BuyerDirectory } from '../../../../orders/buyers/buyer-directory.ts'
 import type { BuyerRecord } from '../../../../orders/buyers/buyer-entry.ts'
 import type { StoreOrder } from '../../payments/settlement-types.ts'
@@ -23,10 +23,9 @@ export async function resolveReplacement(
   order: LoggedOrder | null,
   orders: Pick<StoreOrders, 'findWithPayment'>,
 ): Promise<EmailedOrder | null> {
-  // A single-product (`plain`) order is never a replacement, because a client without a token can give it any key.
-  if (order === null || order.plain !== undefined) return null
+  if (order === null) return null
 
-  const replacedNumber = getReplacedOrderNumber(order.key)
+  const replacedNumber = getReplacedNumber(order)
   const original = replacedNumber === null ? null : await orders.findWithPayment(replacedNumber)
   if (original === null) return null
 
@@ -34,12 +33,12 @@ export async function resolveReplacement(
   return { ...order, replacedNumber: original.number, payment: { sessionId, status, isTest } }
 }
 
-/** A replacement has its own name and addresses. The language and the payer come from the original's checkout. */
+/** A replacement has the original's buyer. One from version 1.8 has its own name and addresses. */
 export async function findEmailedBuyer(
-  { number, replacedNumber }: Pick<EmailedOrder, 'number' | 'replacedNumber'>,
+  { number, replacedNumber, replaces }: Pick<EmailedOrder, 'number' | 'replaces' | 'replacedNumber'>,
   buyers: Pick<BuyerDirectory, 'get'>,
 ): Promise<BuyerRecord | null> {
-  const record = await buyers.get(number)
+  const record = await buyers.get(replaces?.order ?? number)
   if (replacedNumber === undefined || record === null || record.isErased) return record
 
   const { language = null, orderUrl = null, payerName, isErased = false } = (await buyers.get(replacedNumber)) ?? {}

@@ -1,0 +1,57 @@
+import {
+  BazaarError,
+  getOrderPayment,
+  type LoggedOrder,
+  maxOrdersPerPage,
+  type OrderDetails,
+  type OrderPage,
+  type OrderWithBuyer,
+} from '@bazaar/contract'
+import { hasItemsToShip, isSaleIntact } from '@bazaar/contract/api/order-status'
+import { getReplacedNumber, getReplacementReference } from '@bazaar/contract/api/replacements'
+import type { OrderQueries } from './queries.ts'
+
+type Queries = Pick<OrderQueries, 'execute'>
+
+/** Oldest first, including canceled ones and those of version 1.8. */
+export async function listReplacements(queries: Queries, original: LoggedOrder): Promise<LoggedOrder[]> {
+  // An order whose shipping isn't tracked can't have been replaced.
+  if (original.packed === undefined) return []
+
+  const reference = getReplacementReference(original.number)
+  const orders: LoggedOrder[] = []
+  for (let after: number | null = original.number; after !== null; ) {
+    const page: OrderPage = await queries.execute({ reference, after, limit: maxOrdersPerPage })
+    orders.push(...page.orders.filter(order => getReplacedNumber(order) === original.number))
+    after = page.next
+  }
+  return orders
+}
+
+/** The orders that have the original's buyer. It comes last, so that an interrupted erasure can be repeated. */
+export async function listOrdersOfBuyer(queries: Queries, original: LoggedOrder): Promise<LoggedOrder[]> {
+  return [...(await listReplacements(queries, original)).filter(({ replaces }) => replaces), original]
+}
+
+/** Marks the waiting replacements whose sale is no longer intact. An archived original holds up nothing. */
+export async function addHolds(queries: Queries, orders: readonly OrderDetails[]): Promise<OrderWithBuyer[]> {
+  const marked: OrderWithBuyer[] = []
+  for (const order of orders) {
+    const number = hasItemsToShip(order) ? getReplacedNumber(order) : null
+    const original = number === null ? null : await findOrder(queries, number)
+    marked.push(original === null || isSaleIntact(original) ? order : { ...order, isReplacementOnHold: true })
+  }
+  return marked
+}
+
+/** Reads an order with its payment, even if an older release has stored that in `data`. */
+export async function findOrder(queries: Queries, number: number): Promise<LoggedOrder | null> {
+  const order = (await queries.execute({ number, withKey: true })) as LoggedOrder | null
+  return order && { ...order, payment: getOrderPayment(order) }
+}
+
+export async function requireOrder(queries: Queries, number: number): Promise<LoggedOrder> {
+  const order = await findOrder(queries, number)
+  if (order === null) throw new BazaarError('ORDER_NOT_FOUND', `${number}: no such order`)
+  return order
+}

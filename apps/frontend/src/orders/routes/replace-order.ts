@@ -1,0 +1,96 @@
+import { BazaarError, type Command, dataEnvelope, OrderDetails, ReplacementRequest } from '@bazaar/contract'
+import { getReplacementReference, isReplaceable } from '@bazaar/contract/api/replacements'
+import { countReplaceable, listSentItems } from '@bazaar/contract/api/sent-items'
+import { KeyHeaders } from '../../http/idempotency-key.ts'
+import type { PublicApp } from '../../http/public-app.ts'
+import { writeErrors } from '../../http/route-options.ts'
+import { OrderParams } from '../../http/validation.ts'
+import { listReplacements, requireOrder } from '../replacements.ts'
+import type { OrderRouteDeps } from './deps.ts'
+import { etagHeader, respondWithETag } from './order-etag.ts'
+
+type Lines = ReplacementRequest['lines']
+
+export function registerReplaceOrderRoute(app: PublicApp, deps: OrderRouteDeps): void {
+  const { commands, queries, withIdempotencyKey, getCurrency } = deps
+
+  app.post(
+    '/orders/:number/replacements',
+    {
+      config: { requires: 'orders' },
+      schema: {
+        operationId: 'createReplacement',
+        tags: ['orders'],
+        summary: 'Replace or exchange items of a shipped order',
+        description:
+          "Creates an order at no charge that has the original's buyer, and the reference `R-` followed by its number. The original doesn't change, and sales reports leave the replacement out.",
+        params: OrderParams,
+        headers: KeyHeaders,
+        body: ReplacementRequest,
+        requestExamples: { 'another size': { lines: [{ name: 'TEE-L', quantity: 1, from: 1, sku: 'TEE-M' }] } },
+        response: { 200: dataEnvelope(OrderDetails) },
+        responseHeaders: etagHeader,
+        errors: ['ORDER_NOT_FOUND', 'PRODUCT_NOT_FOUND', 'WRONG_STATE', 'OUT_OF_STOCK', 'KEY_REUSED', ...writeErrors],
+      },
+    },
+    async (request, reply) => {
+      const { number } = request.params
+      const { lines } = request.body
+
+      const { record } = await withIdempotencyKey(request, reply, async key => {
+        await assertReplaceable(number, lines, deps).catch(async error => {
+          // A retry finds its items already replaced. The leader then compares it with the first request.
+          if ((await queries.execute({ key })) === null) throw error
+        })
+        return commands.submit(createCommand(key, number, lines))
+      })
+      if (record === undefined) throw new Error('the leader accepted a replacement without returning it')
+
+      return respondWithETag(reply, record, getCurrency())
+    },
+  )
+}
+
+async function assertReplaceable(number: number, lines: Lines, { queries, buyers, store }: OrderRouteDeps) {
+  const original = await requireOrder(queries, number)
+  if (!isReplaceable(original, (await buyers.get(number))?.buyer)) {
+    const rule =
+      'it must be shipped to an address, and not a test, a replacement, canceled, fully refunded, disputed, or withdrawn'
+    throw new BazaarError('WRONG_STATE', `order ${number} can't be replaced: ${rule}`, { state: original.state })
+  }
+
+  const items = listSentItems(original, await listReplacements(queries, original))
+  const withoutShipping = (await store.readSkusWithoutShipping?.()) ?? []
+
+  for (const { name, quantity, from, sku, wasReturned } of lines) {
+    const item = items.find(({ order, line }) => order.number === from && line.name === sku)
+    if (item === undefined)
+      throw new BazaarError('INVALID', `order ${from} sent no ${JSON.stringify(sku)} for order ${number}`)
+    if (withoutShipping.includes(sku) || withoutShipping.includes(name)) {
+      throw new BazaarError('INVALID', 'lines must have only items that need shipping')
+    }
+
+    const left = Math.max(0, countReplaceable(item, wasReturned))
+    if (quantity > left) {
+      const message = `order ${from} has ${left} ${wasReturned ? 'returned' : 'shipped'} ${sku} left to replace`
+      throw new BazaarError('WRONG_STATE', message, { state: item.order.state })
+    }
+    item[wasReturned ? 'returned' : 'kept'] -= quantity
+  }
+}
+
+function createCommand(key: string, original: number, lines: Lines): Command {
+  const items = lines.map(({ from, sku, quantity, wasReturned }) =>
+    wasReturned ? { from, sku, back: quantity, wasReturned } : { from, sku, back: 0 },
+  )
+
+  return {
+    type: 'order',
+    key,
+    lines: lines.map(({ name, quantity }) => ({ name, quantity, price: 0 })),
+    keepPrices: true,
+    packed: false,
+    reference: getReplacementReference(original),
+    replaces: { order: original, items },
+  }
+}

@@ -1,0 +1,78 @@
+/** An exchange or its refund takes several requests. These notices say what is left to do. */
+import type { OrderDetails } from '@bazaar/contract'
+import { sumAmounts } from '@bazaar/contract/api/money'
+import { t } from '../../shared/i18n.ts'
+import { formatCurrency } from '../state/format.ts'
+import { hasPendingRequest } from '../state/outbox.ts'
+import { getProductTitle } from '../state/product-state.ts'
+import { Button } from '../ui/button.tsx'
+import { Notice } from '../ui/layout.tsx'
+import type { OrderControls } from './order-actions.tsx'
+import { getLineTitle } from './order-helpers.ts'
+import { waiveRefund } from './order-updates.ts'
+import { getOutstandingRefund } from './refund-plan.ts'
+import { getReturnedValue, type Item, isRoundingError, restockOldUnit } from './replacements.ts'
+import { recordReturn } from './return-plan.ts'
+
+type Step = { text: string; action?: [label: string, run: () => Promise<unknown>]; isNeutral?: boolean }
+type Props = { order: OrderDetails; items: readonly Item[]; controls: OrderControls }
+
+export function ExchangeSteps({ order, items, controls }: Props) {
+  const isBusy = controls.isBusy || hasPendingRequest('/orders')
+  const steps = [...items.flatMap(item => listItemSteps(order, item, items)), ...listMoneySteps(order, items)]
+
+  return steps.map(({ text, action, isNeutral }, index) => (
+    <Notice key={`${index} ${text}`} isNeutral={isNeutral}>
+      <p>{text}</p>
+      {action && <Button disabled={isBusy} onClick={() => controls.run(action[1])} label={action[0]} />}
+    </Notice>
+  ))
+}
+
+function listItemSteps(shown: OrderDetails, item: Item, items: readonly Item[]): Step[] {
+  const { order, line, paidLine, kept, away, unrecorded } = item
+  const product = getLineTitle(line)
+  if (kept < 0)
+    return [{ text: t('{product} was both replaced and returned, so its stock may be wrong. Count it.', { product }) }]
+
+  const steps: Step[] = []
+  const old = order.replaces?.items[order.lines.indexOf(line)]
+  const mayBeRestocked = items.some(other => other.paidLine === paidLine && other.kept < 0)
+  if (old && away > 0 && !mayBeRestocked && (!shown.replaces || shown.number === order.number)) {
+    const text = t('Replaced, and not back in stock: {units} × {product}', {
+      units: away,
+      product: getProductTitle(old.sku),
+    })
+    steps.push({ text, action: [t('Old item is back'), () => restockOldUnit(item)], isNeutral: true })
+  }
+
+  if (unrecorded > 0 && shown.lines.includes(paidLine)) {
+    const text = t('{product} is back, but this order doesn’t show its refund as due yet.', { product })
+    steps.push({
+      text,
+      action: [t('Record return'), () => recordReturn(shown, new Map([[paidLine.name, unrecorded]]), false)],
+    })
+  }
+  return steps
+}
+
+/** If the return came first, the order should waive the value of the replacements that the customer keeps. */
+function listMoneySteps(order: OrderDetails, items: readonly Item[]): Step[] {
+  const settled = items.filter(({ isSettled, paidLine }) => isSettled && order.lines.includes(paidLine))
+  if (settled.length === 0 || order.state !== 'placed') return []
+
+  const keptValue = getReturnedValue(
+    order,
+    settled.map(item => [item, item.kept]),
+  )
+  const unwaived = sumAmounts([keptValue, -(order.waived ?? 0)])
+  if (isRoundingError(unwaived)) return []
+  if (unwaived < 0 && settled.some(({ returned }) => returned > 0)) {
+    return [{ text: t('A replacement is back. If you owe the customer for it, click Mark as not settled.') }]
+  }
+
+  const amount = Math.min(unwaived, getOutstandingRefund(order))
+  const text = t('A returned item was replaced, but its refund still shows as due.')
+  const label = t('Mark {amount} as settled', { amount: formatCurrency(amount) })
+  return amount > 0 ? [{ text, action: [label, () => waiveRefund(order, amount)] }] : []
+}
