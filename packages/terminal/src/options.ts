@@ -140,7 +140,7 @@ export function writeOutput(file: string, content: string | Uint8Array, mode = 0
 
     const isNew = lstatSync(file, { throwIfNoEntry: false }) === undefined
     writeFileSync(file, content, { mode })
-    // Some file systems don't track ownership.
+    // The shop's user must be able to open a file that root created. Not every file system has owners.
     if (isNew) chownToDirectoryOwner(file).catch(() => {})
   } catch (error) {
     throwWriteError(file, error)

@@ -31,10 +31,13 @@ export const historyCommand = defineCommand({
 })
 
 function formatHistoryTable(changes: readonly ProductChange[]): string {
-  const rows = changes.map(({ at, what, change, quantity, price = '', order = '', by = '', reason = '' }) => {
+  const rows = changes.map(row => {
+    const { at, what, quantity, shortage, price = '', order = '', by = '', reason = '' } = row
+    const change = row.change - (row.shortageChange ?? 0)
     const time = at?.slice(0, 'YYYY-MM-DDTHH:MM:SS'.length).replace('T', ' ') ?? '–'
+    const stock = shortage ? `${shortage} short` : String(quantity)
     const signedChange = change > 0 ? `+${change}` : String(change)
-    return [time, what, signedChange, String(quantity), String(price), String(order), by, reason]
+    return [time, what, signedChange, stock, String(price), String(order), by, reason]
   })
 
   return formatTextTable(

@@ -63,7 +63,7 @@ export interface CatalogPage {
   index: number
   data: Product[]
   next: string | null
-  /** More staff members for each product. If they were in `data`, a frontend of version 1.8 would cache them as public. */
+  /** Staff-only fields, in the order of `data`. Inside `data`, a frontend of version 1.8 would cache them as public. */
   stock?: Pick<Product, 'shortage' | 'corrections' | 'counts'>[]
 }
 

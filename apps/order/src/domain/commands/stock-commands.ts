@@ -29,7 +29,7 @@ export function adjustStock(batch: Batch, name: string, command: Command & { typ
   const quantity = counted === undefined ? command.quantity : getCountedChange(current, command.quantity)
   const balance = current.balance + quantity
   if (isByPacker && balance > available) {
-    throw new BazaarError('FORBIDDEN', `a count that puts more of ${JSON.stringify(name)} on sale requires stock`)
+    throw new BazaarError('FORBIDDEN', `putting more of ${JSON.stringify(name)} on sale needs the stock permission`)
   }
   if (balance < 0 && !batch.canUseFormat(logFormats.shortages)) throw createShortCountError(name)
 
@@ -44,7 +44,7 @@ export function adjustStock(batch: Batch, name: string, command: Command & { typ
   return decision
 }
 
-/** A count's difference applies to the `onShelf` that clients see, which is never negative, before or after. */
+/** A count's difference applies to `onShelf` as clients see it, where anything below 0 shows as 0. */
 function getCountedChange(product: Readonly<InventoryItem>, difference: number): number {
   const onHand = getOnHand(product)
   const onShelf = Math.max(0, onHand)

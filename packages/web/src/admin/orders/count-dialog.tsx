@@ -1,4 +1,4 @@
-/** A missing item and a found one are both a count. */
+/** Asks how many units are on hand, when someone reports an item as missing or found. */
 import type { Product } from '@bazaar/contract'
 import { planCount } from '@bazaar/products'
 import { signal } from '@preact/signals'
@@ -36,6 +36,7 @@ function close(): void {
 export const CountButton = ({ name, onSaved }: Question) => (
   <Button
     variant="link"
+    class="count-link"
     onClick={() => askForCount(name, onSaved)}
     label={t('Count {product}', { product: getTitle(name) })}
   />
@@ -51,9 +52,10 @@ function CountForm({ name, onSaved }: Question) {
   const save = async (getField: GetFormField) => {
     if (product === null) return
 
-    const found = requireValidNumber(parseQuantityInput(getField('counted')))
+    const parsed = parseQuantityInput(getField('counted'))
+    const found = requireValidNumber(Number(parsed) < 0 ? t('Type a whole number.') : parsed)
     const counted = userCan('stock') ? found : Math.min(found, await findPackerLimit(product))
-    await saveStockCount(planCount(product, counted)).catch(failure => {
+    await saveStockCount({ ...planCount(product, counted), ifCorrections: product.corrections }).catch(failure => {
       setAttempt(attempt + 1)
       throw failure
     })

@@ -20,7 +20,7 @@ export const shortCountReason = 'Too few for open orders'
 const shortCounts = signal<ReadonlyMap<string, boolean>>(new Map())
 const getKey = ({ name, corrections }: Product): string => `${corrections} ${name}`
 
-/** A short count left its product sold out, with the open orders' units on hand. */
+/** After a short count, 1.8 showed a product as sold out, but with every ordered unit still on hand. */
 const candidates = computed(() =>
   knownProducts.value.filter(
     ({ quantity, onShelf, shortage, counts }) => quantity === 0 && onShelf && !shortage && counts,
@@ -40,8 +40,8 @@ const listReports = (order: OrderDetails): string[] =>
   order.data?.missing?.split('\n').filter(name => getUnreturnedLines(order).some(line => line.name === name)) ?? []
 
 export const uncountedProducts = computed(() => {
-  const counted = candidates.value.filter(product => shortCounts.value.get(getKey(product)))
-  return new Set([...counted.map(({ name }) => name), ...ordersToShip.value.flatMap(listReports)])
+  const short = candidates.value.filter(product => shortCounts.value.get(getKey(product)))
+  return new Set([...short.map(({ name }) => name), ...ordersToShip.value.flatMap(listReports)])
 })
 
 /** Warns that restocking the order's items could sell units that don't exist. Returns null if it's safe. */
@@ -59,9 +59,10 @@ export function describeUncounted(order: OrderDetails, isSelected = (_name: stri
 
 // Every count in the admin ends its product's reports. If that fails, the admin keeps asking for a count.
 let clearing: Promise<unknown> = Promise.resolve()
-finishedListeners.push(({ path }, response) => {
+finishedListeners.push(({ path, body }, response) => {
   const name = [...uncountedProducts.peek()].find(name => path === `${getProductPath(name)}/stock`)
-  if (response !== null && name !== undefined) clearing = clearing.then(() => catchApiError(() => clearReports(name)))
+  if (response === null || name === undefined || !('counted' in (body as object))) return
+  clearing = clearing.then(() => catchApiError(() => clearReports(name)))
 })
 
 async function clearReports(name: string): Promise<void> {

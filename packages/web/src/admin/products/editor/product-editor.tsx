@@ -187,7 +187,7 @@ function useProductForm({ listing, skuName, reload }: EditorFormProps) {
 
     await run(async () => {
       const productSave = new ProductSave(key, draft)
-      const found = await productSave.findConflicts()
+      const found = await productSave.findConflicts(acceptedConflicts)
       if (found.some(({ id }) => !acceptedConflicts.some(accepted => accepted.id === id))) return setConflicts(found)
 
       await productSave.write()
