@@ -50,8 +50,9 @@ export function watchShortages(): () => void {
   })
 }
 
-/** Doesn't wait for the next event. If the lookup fails, the known shortages stay. */
-export const refreshShortages = () => catchApiError(() => refreshProducts([...shortages.peek().keys()]))
+/** Looks up the short products and `otherNames` without waiting for an event. After a failure, nothing changes. */
+export const refreshShortages = (otherNames: readonly string[] = []) =>
+  catchApiError(() => refreshProducts([...new Set([...otherNames, ...shortages.peek().keys()])]))
 
 /** The products of which the order needs more than is on hand. `taken` has the units that other orders get first. */
 export const getMissingProducts = (order: OrderDetails, taken?: ReadonlyMap<string, number>): string[] =>
