@@ -6,5 +6,5 @@ t.test('the shop and its SQL views agree with an independent model', { skip: pos
   const postgres = await ReplicatedPostgresServer.create()
   t.teardown(() => postgres.destroy())
 
-  await compareWithModel(t, { seed: 2, database: postgres })
+  await compareWithModel(t, { seed: 6, database: postgres })
 })

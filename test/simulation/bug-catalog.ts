@@ -32,7 +32,7 @@ export const injectedBugs: Readonly<Record<string, InjectedBug>> = {
   },
   'a deposed leader still answers': { seed: 146, log: trustOwnLeadership, readLog: trustOwnLeadership },
   'a cache fill without lease': {
-    seed: 33,
+    seed: 174,
     cache: class extends ProductCache {
       /** Ignores the changes that arrived while the product was being fetched. */
       protected override canCache(name: string, fetch: PendingFetch, index: number): boolean {
@@ -208,7 +208,7 @@ export const injectedBugs: Readonly<Record<string, InjectedBug>> = {
     },
   },
   'a repeated message with other data is a second sale': {
-    seed: 213,
+    seed: 258,
     CommandProcessor: class extends CommandProcessor {
       /** Doesn't record that the order was already paid. */
       override process(command: Command | InternalCommand): Decision {
@@ -230,7 +230,7 @@ export const injectedBugs: Readonly<Record<string, InjectedBug>> = {
     }),
   },
   'a packed order stays on the shelf': {
-    seed: 5,
+    seed: 49,
     CommandProcessor: class extends CommandProcessor {
       override process(command: Command | InternalCommand): Decision {
         const decision = super.process(command)

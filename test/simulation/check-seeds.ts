@@ -14,13 +14,14 @@ export const listSeeds = (first: number, count: number): number[] =>
 
 /** Simulates each seed, and fails the test for any that violates an invariant. */
 export async function checkSeeds(t: Test, seeds: readonly number[], { slow = false } = {}): Promise<void> {
-  const totals = { events: 0, operations: 0, orders: 0, faults: 0 }
+  const totals = { events: 0, operations: 0, orders: 0, shortages: 0, faults: 0 }
 
   for (const seed of seeds) {
     const result = await inWorker('simulate', { seed, slow })
     totals.events += result.events
     totals.operations += result.operations
     totals.orders += result.orders
+    totals.shortages += result.shortages
     totals.faults += result.plan.length
     if (result.violation !== null) await reportFailure(t, result, slow)
   }
@@ -28,6 +29,7 @@ export async function checkSeeds(t: Test, seeds: readonly number[], { slow = fal
   const { operations, orders, faults, events } = totals
   t.comment(`${seeds.length} seeds: ${operations} operations, ${orders} orders, ${faults} faults, ${events} events`)
   t.ok(orders > seeds.length * 20 && faults > seeds.length * 5, 'the runs had enough orders and faults to matter')
+  t.ok(totals.shortages > 0, `the runs had ${totals.shortages} shortages`)
 }
 
 /** Fails the test and prints what is needed for debugging: the minimal faults, the end of the trace, and a command. */

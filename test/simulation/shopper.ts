@@ -122,7 +122,7 @@ export class Shopper {
       case 'list':
         return random.chance(0.5) ? shop.listProducts(productNames) : shop.listProductsPaginated(2)
       case 'stock':
-        return shop.execute(this.#createStockChange())
+        return shop.execute(this.#createShortCount() ?? this.#createStockChange())
       case 'limit':
         return shop.execute(this.#createLimitChange())
       case 'withdraw':
@@ -180,12 +180,19 @@ export class Shopper {
     if (random.chance(0.5)) return { type: 'product', key: this.#nextKey(), name, price: 1 + random.nextInt(100) }
 
     const quantity = 1 + random.nextInt(5)
-    if (random.chance(0.6)) return { type: 'stock', key: this.#nextKey(), name, quantity }
-
-    // A count that misses many units leaves the open orders short.
-    if (quantity > 2)
-      return { type: 'stock', key: this.#nextKey(), name, quantity: -(quantity ** 2), counted: 0, allowShortage: true }
+    if (random.chance(0.7)) return { type: 'stock', key: this.#nextKey(), name, quantity }
     return { type: 'stock', key: this.#nextKey(), name, quantity: -quantity, reason: 'damaged' }
+  }
+
+  /** Sometimes creates a count that misses many units of a product in one of this shopper's open orders. */
+  #createShortCount(): Command | null {
+    const { random } = this.#options
+    const order = [...this.#orders.values()].findLast(({ state, packed }) => state === 'held' || packed === false)
+    if (order === undefined || random.chance(0.3)) return null
+
+    const { name } = random.pick(order.lines)
+    const quantity = -random.pick([10, 100])
+    return { type: 'stock', key: this.#nextKey(), name, quantity, counted: 0, allowShortage: true }
   }
 
   #createLimitChange(): Command {

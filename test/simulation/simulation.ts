@@ -47,6 +47,8 @@ export interface SimulationResult {
   readonly events: number
   readonly operations: number
   readonly orders: number
+  /** How many counts and adjustments left a shortage. */
+  readonly shortages: number
 }
 
 type Client = Shopper | RecordClient
@@ -83,6 +85,7 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
     events: world.scheduler.eventCount,
     operations: history.calls.length + history.lookups.length,
     orders: countOrders(lines),
+    shortages: lines.filter(line => /"shortage":[1-9]/.test(line)).length,
   }
 }
 

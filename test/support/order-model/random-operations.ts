@@ -4,7 +4,7 @@ import { createOrder, createOrderChange, createProductChange, type Operation } f
 import { cancel, recordRefund, recordReturn, ship, waive } from './rules/after-sale.ts'
 import type { ChangeRule } from './rules/order-changes.ts'
 import { edit, pay, renew, setData } from './rules/reservations.ts'
-import { getRefundDue, getReturnedValue, getTotal, type Model, type Order } from './rules/state.ts'
+import { getRefundDue, getReturnedValue, getTotal, isToShip, type Model, type Order } from './rules/state.ts'
 import { correctStock, deactivate, putProduct } from './rules/stock.ts'
 import { fromCents } from './values.ts'
 
@@ -28,7 +28,8 @@ const weights = {
   putProduct: 7,
   deactivate: 1,
   adjustStock: 6,
-  countStock: 4,
+  countStock: 3,
+  reportMissing: 2,
   buyOne: 7,
   sellBack: 2,
   orderCart: 16,
@@ -97,6 +98,15 @@ class RandomOperations {
       ifCounts: dice.maybe(0.3, Math.max(0, product.counts - dice.integer(0, 1))),
       ifCorrections: dice.maybe(0.3, Math.max(0, product.corrections - dice.integer(0, 1))),
     })
+  }
+
+  /** Counts too few of a product in a recent open order. Other counts seldom leave a shortage. */
+  reportMissing(): Operation {
+    const order = this.#model.orders.findLast(order => order.state === 'held' || isToShip(order))
+    const product = this.#model.products.get(this.#dice.pick(order?.lines.map(({ name }) => name) ?? skus))
+    const seen = Math.max(0, this.#model.countOnHand(product))
+    const counted = this.#dice.integer(0, 1)
+    return createProductChange(correctStock, 'POST', product.name, { seen, counted, allowShortage: true })
   }
 
   buyOne(): Operation {

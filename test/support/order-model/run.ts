@@ -76,6 +76,10 @@ export async function compareWithModel(t: Test, { database, ...options }: RunOpt
   const outcomes = new Set(client.sent.map(({ outcome }) => outcome))
   t.strictSame(outcomes, new Set(['ok', ...Object.keys(errorStatuses)]), 'the run reaches every error')
 
+  const moves = [...comparison.model.products.values()].flatMap(({ history }) => history)
+  const shortageCauses = new Set(moves.filter(move => move.shortageChange).map(({ what }) => what))
+  for (const what of ['counted', 'stocked', 'cancelled']) t.ok(shortageCauses.has(what), `a shortage changes: ${what}`)
+
   const requestsByKind = Map.groupBy(client.sent, ({ operation }) => operation.kind)
   for (const [kind, requests] of requestsByKind) {
     const successCount = requests.filter(({ outcome }) => outcome === 'ok').length
