@@ -61,9 +61,10 @@ t.test("a packer's count can't put units on sale", async t => {
   const { adjust } = await addOrderedProduct()
   const packer = bearer((await shop.requestOrThrow('POST', '/tokens', { name: 'packer', may: ['orders'] })).token)
 
-  for (const body of [{ quantity: -1 }, { counted: 4, seen: 5 }, count(6, 5)]) {
+  for (const body of [{}, { quantity: -1 }, { counted: 4, seen: 5 }, count(6, 5)]) {
     t.equal((await adjust(body, packer)).status, 403, JSON.stringify(body))
   }
+  t.equal((await adjust({ quantity: -1, allowShortage: true }, packer)).status, 400)
   t.hasStrict((await adjust(count(0, 5), packer)).data, { quantity: 0, shortage: 3 })
   t.equal((await adjust(count(4, 0), packer)).status, 403)
   t.hasStrict((await adjust(count(3, 0), packer)).data, { quantity: 0, onShelf: 3, shortage: undefined })

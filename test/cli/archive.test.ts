@@ -47,6 +47,14 @@ const partlyReturned = await updateOrder(await shop.buy('comes-back', { lines, e
 
 const canceledLater = await shop.buy('cancelled-later')
 
+// A count finds one vase for orders of five. One order then ships anyway, and the other gives up a unit.
+await shop.request('PUT', '/products/Vase', { price: 95, quantity: 6 })
+const shippedShort = await shop.buy('shipped-short', { lines: [{ name: 'Vase', quantity: 2 }], packed: false })
+const waitingShort = await shop.buy('waiting-short', { lines: [{ name: 'Vase', quantity: 3 }], packed: false })
+await shop.countStock('Vase', 1)
+completed.push(await updateOrder(shippedShort, { packed: true }))
+await updateOrder(waitingShort, { lines: [{ name: 'Vase', returned: 1 }], restock: false })
+
 // This order is misdated because the clock was ahead. The owner then corrects the dates.
 shop.setClock('2028-01-01T12:00Z')
 completed.push(await shop.buy('ahead'))
@@ -71,7 +79,17 @@ await updateOrder(canceledLater, { state: 'cancelled' })
 const recent = await shop.buy('recent')
 
 /** The orders that must not be archived, because they are still open or have changed since New Year. */
-const retained = [toShip, refundOwed, partlyReturned, canceledLater, held, paidLater, afterMidnight, recent]
+const retained = [
+  toShip,
+  refundOwed,
+  partlyReturned,
+  canceledLater,
+  waitingShort,
+  held,
+  paidLater,
+  afterMidnight,
+  recent,
+]
 
 /** Reads everything that archiving must leave unchanged. */
 async function takeSnapshot() {
@@ -82,7 +100,8 @@ async function takeSnapshot() {
 
   return {
     sales: await Promise.all(salesQueries.map(query => get(`/sales?${query}`))),
-    products: await get('/products'),
+    // Archiving merges the old counts and adjustments, so their numbers change.
+    products: (await get('/products')).data.map(({ corrections, counts, ...product }) => product),
     orders: orders.map(({ data: { version: _, ...order } }) => order),
     lists: lists.map(({ data }) => data.map(({ number }: { number: number }) => number)),
   }
@@ -167,12 +186,18 @@ t.test('the documented steps archive completed orders and keep everything else e
   await updateOrder(held, { state: 'placed' })
   await updateOrder(toShip, { packed: true })
 
+  await t.test('a shortage from before the date remains, and a delivery fills it first', async t => {
+    t.hasStrict((await get('/products/Vase')).data, { quantity: 0, onShelf: 0, shortage: 3 })
+    await shop.requestOrThrow('POST', '/products/Vase/stock', { quantity: 4 })
+    t.hasStrict((await get('/products/Vase')).data, { quantity: 1, onShelf: 3, shortage: undefined })
+  })
+
   await t.test('archiving again keeps the orders from the last 24 hours, regardless of the date', async t => {
     shop.setClock('2027-01-04T08:00Z')
     await shop.runOrThrow('backup', 'second.copy')
     t.match(
       await shop.runOrThrow('restore', 'second.copy', '--since', '2027-01-04', '--data', 'second'),
-      /^restored 7 orders.*orders archived: 2;/s,
+      /^restored 8 orders.*orders archived: 2;/s,
     )
   })
 

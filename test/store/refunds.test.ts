@@ -191,19 +191,24 @@ t.test("a full refund in Stripe's Dashboard cancels the order", async t => {
   t.hasStrict(await store.getOrder(number), { state: 'cancelled', refunded: 34 })
 })
 
-t.test("a full refund in Stripe's Dashboard restocks everything but a product that was reported missing", async t => {
+t.test("a full refund in Stripe's Dashboard fills a shortage first, and restocks the order's other items", async t => {
   const [vase, mug] = [await store.addProduct({ quantity: 3 }), await store.addProduct({ quantity: 3 })]
   const buyBoth = () => buy(store, stripe, { lines: [vase, mug].map(({ name }) => ({ name, quantity: 1 })) })
 
-  const reported = await buyBoth()
-  await store.requestOrThrow('PATCH', `/orders/${reported.number}`, { data: { missing: vase.name } })
-  const orders = [reported, await buyBoth(), await buyBoth()]
+  const orders = [await buyBoth(), await buyBoth(), await buyBoth()]
+  await store.countStock(vase.name, 1)
+  const vaseStocks = [
+    { quantity: 0, shortage: 1 },
+    { quantity: 0, shortage: undefined },
+    { quantity: 1, shortage: undefined },
+  ]
 
   for (const [index, { page, number }] of orders.entries()) {
     stripe.refund(page)
     await store.reconcile()
     t.equal((await store.getOrder(number)).state, 'cancelled')
-    t.strictSame([await store.getStock(vase.name), await store.getStock(mug.name)], [0, index + 1])
+    t.hasStrict(await store.requestOrThrow('GET', `/products/${vase.name}`), { ...vaseStocks[index], onShelf: 1 })
+    t.equal(await store.getStock(mug.name), index + 1)
   }
 })
 

@@ -229,6 +229,12 @@ export class TestShop {
     return { name, title, cart: { lines: [{ name, quantity: 1 }] } }
   }
 
+  /** Sets the units on hand, even if open orders need more. */
+  async countStock(name: string, counted: number): Promise<void> {
+    const { onShelf: seen } = await this.requestOrThrow('GET', `/products/${name}`)
+    await this.requestOrThrow('POST', `/products/${name}/stock`, { counted, seen, allowShortage: true })
+  }
+
   /** Returns a new token with the `orders` permission. */
   async addToken(name: string): Promise<string> {
     return (await this.requestOrThrow('POST', '/tokens', { name, may: ['orders'] })).token

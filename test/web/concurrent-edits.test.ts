@@ -165,35 +165,39 @@ t.test('shipping an order lowers the on-hand count that someone else is viewing'
   await waitForOnHand(onShelf - 2)
 })
 
-t.test('a shortage that two people count is deducted once, and tabs share their counts', async t => {
-  const { onShelf } = await callApi<{ onShelf: number }>('GET', '/products/SKU-2')
-  const tab = await anna.context().newPage()
-  await tab.goto(signInUrl)
+t.test(
+  'a loss that two people count is deducted once, the rejected count stays, and tabs share their counts',
+  async t => {
+    const { onShelf } = await callApi<{ onShelf: number }>('GET', '/products/SKU-2')
+    const tab = await anna.context().newPage()
+    await tab.goto(signInUrl)
 
-  const enterCount = async (page: Page, title: string, units: number) => {
-    await openView(page, 'Products')
-    await page.getByRole('link', { name: 'Count', exact: true }).click()
-    await page.getByLabel(`Count of ${title}`, { exact: true }).fill(String(units))
-    await page.getByLabel(`Count of ${title}`, { exact: true }).press('Tab')
-  }
+    const enterCount = async (page: Page, title: string, units: number) => {
+      await openView(page, 'Products')
+      await page.getByRole('link', { name: 'Count', exact: true }).click()
+      await page.getByLabel(`Count of ${title}`, { exact: true }).fill(String(units))
+      await page.getByLabel(`Count of ${title}`, { exact: true }).press('Tab')
+    }
 
-  await enterCount(ben, 'Fox shirt, green, L', onShelf - 3)
-  await enterCount(anna, 'Fox shirt, green, L', onShelf - 3)
-  await enterCount(tab, 'Pen 1', 499)
+    await enterCount(ben, 'Fox shirt, green, L', onShelf - 3)
+    await enterCount(anna, 'Fox shirt, green, L', onShelf - 3)
+    await enterCount(tab, 'Pen 1', 499)
 
-  for (const page of [ben, anna]) {
-    await page.getByRole('link', { name: page === ben ? 'Finish, 1 counted' : 'Finish, 2 counted' }).click()
-    await page.getByRole('button', { name: /^Save \d counts?$/ }).click()
-    await page.getByText(/^\d+ products(,|$)/).waitFor()
-  }
+    for (const page of [ben, anna]) {
+      await page.getByRole('link', { name: page === ben ? 'Finish, 1 counted' : 'Finish, 2 counted' }).click()
+      await page.getByRole('button', { name: /^Save \d counts?$/ }).click()
+      await page.getByText(page === ben ? /^\d+ products(,|$)/ : 'Someone else counted it in the meantime.').waitFor()
+    }
 
-  t.equal((await callApi<{ onShelf: number }>('GET', '/products/SKU-2')).onShelf, onShelf - 3)
-  t.equal((await callApi<{ onShelf: number }>('GET', '/products/PEN-1')).onShelf, 499)
+    t.equal((await callApi<{ onShelf: number }>('GET', '/products/SKU-2')).onShelf, onShelf - 3)
+    t.equal((await callApi<{ onShelf: number }>('GET', '/products/PEN-1')).onShelf, 499)
 
-  await tab.getByRole('link', { name: 'Finish, 0 counted' }).waitFor()
-  t.equal(await tab.getByLabel('Count of Pen 1', { exact: true }).inputValue(), '')
-  await tab.close()
-})
+    await tab.getByRole('link', { name: 'Finish, 1 counted' }).waitFor()
+    t.equal(await tab.getByLabel('Count of Fox shirt, green, L').inputValue(), String(onShelf - 3))
+    t.equal(await tab.getByLabel('Count of Pen 1', { exact: true }).inputValue(), '')
+    await tab.close()
+  },
+)
 
 t.test('a phone stays on an order that was canceled just before it was marked as shipped', async () => {
   const phone = await openPage(t, browser, signInUrl, { viewport: { width: 390, height: 800 } })
@@ -318,10 +322,10 @@ t.test('stock that someone else has corrected is never corrected twice', async t
   await adjust(3)
   await sellOne()
   await click(ben, 'Save')
-  await getDialog(ben).getByText('Stock: 8').waitFor()
+  await getDialog(ben).getByText('Stock: 7').waitFor()
   await click(ben, 'Overwrite')
   await ben.getByText('Product saved.').waitFor()
-  t.equal(await readStock(), 9, 'the editor overwrites the adjustment, but not the sale')
+  t.equal(await readStock(), 10, 'the editor replaces the stock that its question showed')
 
   await openView(ben, 'Products')
   await ben.getByRole('link', { name: 'Import', exact: true }).click()
@@ -329,13 +333,10 @@ t.test('stock that someone else has corrected is never corrected twice', async t
   await ben.locator('input[type=file]').setInputFiles({ name: 'stock.csv', mimeType: 'text/csv', buffer })
   await ben.getByLabel('Update stock from the file').check()
   await adjust(6)
-  await click(ben, /^Import 1 product/)
-  await ben.getByText('Someone else changed the stock.').waitFor()
-  t.equal(await readStock(), 15)
-
   await sellOne()
   await click(ben, /^Import 1 product/)
-  await waitFor('the import to keep the sale', async () => (await readStock()) === 19)
+  await ben.getByRole('heading', { name: 'Import complete' }).waitFor()
+  t.equal(await readStock(), 25, 'the import keeps a delivery and a sale from after its preview')
 })
 
 t.test("a count that arrives while an import is saved isn't applied twice", async t => {
@@ -369,7 +370,7 @@ t.test('a correction that arrives while another is on its way counts once, even 
 
   await page.getByLabel('Stock of Jug').fill('1')
   await page.getByLabel('Stock of Jug').press('Enter')
-  await getRow(page, 'Jug').getByText('Not saved. Someone else changed it to 1.').waitFor()
+  await getRow(page, 'Jug').getByText('Not saved. Someone else changed it to 0.').waitFor()
   t.equal((await callApi<{ quantity: number }>('GET', '/products/JUG')).quantity, 0)
   await page.context().close()
 })

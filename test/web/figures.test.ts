@@ -150,7 +150,7 @@ t.test('a count below what is sold stops the sale and names the orders, also whe
     { Bowl: 1, Mug: 7 },
   ]) {
     await saveCounts(counts)
-    const notice = page.getByRole('alert').filter({ hasText: 'Affected orders' })
+    const notice = page.locator('.alert', { hasText: 'Affected orders' })
     t.match(await notice.textContent(), `Bowl: ${4 - counts.Bowl} too few for open orders.`)
     t.strictSame(await notice.getByRole('link').allTextContents(), ['#1', '#2'])
     t.notMatch(await page.locator('main').textContent(), /Nothing is saved|Not saved/)
@@ -158,44 +158,48 @@ t.test('a count below what is sold stops the sale and names the orders, also whe
   }
 })
 
-t.test('after a short count, dialogs on any device start with restocking off, until a recount', async t => {
-  const other = await openPage(t, browser, `${shop.url}/shop#token=${shop.adminToken}`)
-  const dialog = other.getByRole('dialog')
-  const restock = dialog.getByRole('checkbox', { name: /back in stock/ })
-  const openDialog = async (path: string) => {
-    await other.evaluate(`location.hash = 'orders/${path}'`)
-    await other.reload()
-  }
+t.test(
+  'after a short count in version 1.8, dialogs on any device start with restocking off, until a recount',
+  async t => {
+    const other = await openPage(t, browser, `${shop.url}/shop#token=${shop.adminToken}`)
+    const dialog = other.getByRole('dialog')
+    const restock = dialog.getByRole('checkbox', { name: /back in stock/ })
+    const openDialog = async (path: string) => {
+      await other.evaluate(`location.hash = 'orders/${path}'`)
+      await other.reload()
+    }
 
-  for (const name of ['refund', 'return', 'cancel']) {
-    await openDialog(`1/${name}`)
-    await dialog.getByText('The last count found too few for open orders: Bowl.').waitFor()
-    t.notOk(await restock.isChecked(), name)
-  }
+    const held = await shop.requestOrThrow('POST', '/orders', { lines: [{ name: 'Mug', quantity: 4 }], hold: 900 })
+    await shop.requestOrThrow('POST', '/products/Mug/stock', { counted: 6, seen: 7, reason: 'Too few for open orders' })
 
-  await shop.requestOrThrow('POST', '/products/Mug/stock', { quantity: 1 })
-  const held = await shop.requestOrThrow('POST', '/orders', { lines: [{ name: 'Mug', quantity: 6 }], hold: 900 })
-  // A count is saved as its difference from the page's stock, which follows these changes only after a while.
-  await page.reload()
-  await saveCounts({ Mug: 2 })
-  await openDialog(`${held.number}/cancel`)
-  await dialog.getByRole('button', { name: 'Cancel order' }).click()
-  await dialog.waitFor({ state: 'hidden' })
-  t.hasStrict(await shop.requestOrThrow('GET', '/products/Mug'), { quantity: 0, onShelf: 2 })
+    for (const name of ['refund', 'return', 'cancel']) {
+      await openDialog(`${pickup.number}/${name}`)
+      await dialog.getByText('Count this product, which may be missing: Mug.').waitFor()
+      t.notOk(await restock.isChecked(), name)
+    }
 
-  // This recount finds what the shop expects.
-  await page.reload()
-  await goTo('products/count')
-  await page.getByLabel('Count of Mug').fill('2')
-  await page.getByRole('link', { name: /^Finish/ }).click()
-  await page.getByRole('button', { name: /^Save/ }).click()
-  await page.waitForURL(/#products$/)
-  await openDialog(`${pickup.number}/cancel`)
-  await dialog.locator('[type=submit]:enabled:not([aria-disabled=true])').waitFor()
-  t.ok(await restock.isChecked())
-})
+    await openDialog(`${held.number}/cancel`)
+    await dialog.getByRole('button', { name: 'Cancel order' }).click()
+    await dialog.waitFor({ state: 'hidden' })
+    t.hasStrict(await shop.requestOrThrow('GET', '/products/Mug'), { quantity: 0, onShelf: 2 })
+
+    // This recount finds what the shop expects.
+    await page.reload()
+    await goTo('products')
+    await page.getByText('Mug may be missing').waitFor()
+    await goTo('products/count')
+    await page.getByLabel('Count of Mug').fill('2')
+    await page.getByRole('link', { name: /^Finish/ }).click()
+    await page.getByRole('button', { name: /^Save/ }).click()
+    await page.waitForURL(/#products$/)
+    await openDialog(`${pickup.number}/cancel`)
+    await dialog.locator('[type=submit]:enabled:not([aria-disabled=true])').waitFor()
+    t.ok(await restock.isChecked())
+  },
+)
 
 t.test('the carrier chosen in a tracking import is suggested for the next order', async t => {
+  await shop.countStock('Bowl', 4)
   await goTo('ship/ready/import')
   const buffer = Buffer.from('Order Number,Tracking Number\n1,7023210039414601\n')
   await page.locator('input[type=file]').setInputFiles({ name: 'labels.csv', mimeType: 'text/csv', buffer })

@@ -125,7 +125,7 @@ t.test('refunds that are due, missing products and disputes are listed, each ord
   const { lines } = await store.requestOrThrow('GET', `/orders/${waiting.number}`)
 
   await store.requestOrThrow('PATCH', `/orders/${canceled.number}`, { state: 'cancelled' })
-  await store.requestOrThrow('PATCH', `/orders/${waiting.number}`, { data: { missing: lines[0].name } })
+  await store.countStock(lines[0].name, 0)
   await withdraw(store, { page: disputed.page })
   stripe.openDispute(disputed.page)
   stripe.closeDispute(stripe.openDispute(lost.page).id, 'lost')
@@ -133,7 +133,10 @@ t.test('refunds that are due, missing products and disputes are listed, each ord
 
   await owner.goto(`${store.url}/shop#home`)
   await owner.reload()
-  const getRow = ({ number }: { number: number }) => getAttention(owner).getByRole('link', { name: `#${number}` })
+  const getRow = ({ number }: { number: number }) =>
+    getAttention(owner)
+      .getByRole('link', { name: `#${number}` })
+      .filter({ hasNotText: 'Affected orders' })
   await getRow(canceled).filter({ hasText: 'Canceled, but not refunded' }).waitFor()
   await getRow(disputed)
     .filter({ hasText: /Respond by .* · A customer withdrew/ })
@@ -142,7 +145,10 @@ t.test('refunds that are due, missing products and disputes are listed, each ord
     .filter({ hasText: /Lost dispute.*The bank returned €33\.90/ })
     .waitFor()
   for (const order of [canceled, disputed, lost]) t.equal(await getRow(order).count(), 1)
-  await getAttention(owner).getByRole('link', { name: 'was reported missing' }).waitFor()
+  await getAttention(owner)
+    .getByRole('link', { name: 'too few for open orders' })
+    .getByText(`#${waiting.number}`)
+    .waitFor()
   await owner.getByRole('region', { name: 'Today' }).getByText('€33.90 in lost disputes').waitFor()
 })
 
@@ -168,7 +174,7 @@ t.test('an idle tab loads nothing, and then only what someone else has changed',
     for (let poll = 0; poll < 7; poll++) {
       await Promise.all([page.waitForResponse('**/page/changes'), page.clock.fastForward(10_000)])
     }
-    return !loaded.some(path => /^\/(orders|sales|store|listings|alerts)/.test(path))
+    return !loaded.some(path => /^\/(orders|sales|store|listings|alerts|products(\?name|\/))/.test(path))
   })
 
   const count = Number(await badge.innerText())

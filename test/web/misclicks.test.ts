@@ -3,7 +3,7 @@ import { startCluster } from '@bazaar/cluster'
 import type { OrderDetails, Payment } from '@bazaar/contract'
 import type { BrowserContextOptions, Page } from 'playwright-core'
 import t, { type Test } from 'tap'
-import { browserErrors, launchBrowser, openPage } from '../support/browser.ts'
+import { browserErrors, launchBrowser, openPage, pressButton } from '../support/browser.ts'
 import { scan } from '../support/scanner.ts'
 import { isSoak, skipUnlessSoak } from '../support/soak.ts'
 import { createTempDirectory } from '../support/temp-directory.ts'
@@ -134,6 +134,11 @@ const readOrderNumber = async (page: Page): Promise<number> => {
   return Number((await heading.textContent())?.slice('Order #'.length))
 }
 
+async function saveCount(page: Page, units: number): Promise<void> {
+  await page.getByLabel('How many do you have').fill(String(units))
+  await pressButton(page.getByRole('button', { name: 'Save count' }))
+}
+
 t.test('two phones with the same token never show the same order, and an idle phone loses its order', async t => {
   const numbers = []
   for (const reference of ['A-1', 'A-2', 'A-3']) numbers.push((await placeOrder(reference)).number)
@@ -175,13 +180,16 @@ t.test('two phones with the same token never show the same order, and an idle ph
   t.hasStrict(await fetchOrder(numbers[2] as number), { packed: true, tracking: { carrier: 'UPS' } })
 
   // When one packer reports an item as missing, the others are told.
+  const { onShelf } = await callApi<{ onShelf: number }>('GET', '/products/MUG')
   await thirdPhone.getByRole('button', { name: 'Report missing: Mug, red' }).click()
-  await firstPhone.getByText('Mug, red is missing').first().waitFor()
+  await saveCount(thirdPhone, 0)
+  await firstPhone.getByText('Mug, red: 4 too few for open orders.').first().waitFor()
 
   // Close this phone first. Otherwise, both would wait for the order and either might get it.
   await thirdPhone.getByRole('heading', { name: 'The remaining orders have missing items' }).waitFor()
   await thirdPhone.close()
   await firstPhone.getByRole('button', { name: 'Mark as found' }).click()
+  await saveCount(firstPhone, onShelf)
   t.equal(await readOrderNumber(firstPhone), numbers[0])
 })
 

@@ -417,14 +417,15 @@ t.test('a slow response from Stripe changes the amount of a cash refund only wit
   await confirm('Record €24.00 refund')
 })
 
-t.test('an order and its shipping dialog warn of a product that is missing from another order', async () => {
-  const [reported, waiting] = [await buyConfirmed(), await buyConfirmed()]
-  await store.requestOrThrow('PATCH', `/orders/${reported.number}`, { data: { missing: 'LP' } })
+t.test('an order and its shipping dialog warn of a missing product', async t => {
+  const waiting = await buyConfirmed()
+  await store.countStock('LP', 0)
+  t.teardown(() => store.countStock('LP', 100))
 
   await openOrder(waiting)
-  await panel.getByText('Reported missing: Night Trains LP').waitFor()
+  await panel.getByText('Missing: Night Trains LP').waitFor()
   await panel.getByRole('button', { name: 'Mark as shipped' }).click()
-  await dialog.getByText('Reported missing: Night Trains LP').waitFor()
+  await dialog.getByText('Missing: Night Trains LP').waitFor()
   await confirm('Cancel')
 })
 

@@ -188,7 +188,7 @@ t.test('a count shows the old and new quantities, and a short one sells out and 
 
   await clickButton('Import 3 quantities')
   await waitForHeading('Import complete')
-  const notice = page.getByRole('alert').filter({ hasText: 'Dinner plate: 1 too few for open orders.' })
+  const notice = page.locator('.alert', { hasText: 'Dinner plate: 1 too few for open orders.' })
   await notice.getByRole('link', { name: `#${order.number}` }).waitFor()
   t.equal(await shop.getStock('Plate'), 0)
 })

@@ -565,17 +565,22 @@ t.test('Stop while Stripe is being checked leaves the product on sale', async t 
   t.strictSame(await countNews([buyer]), [0])
 })
 
-t.test('a product stays reported as missing while an order that the run leaves out waits for it', async t => {
+t.test('a product stays short while an order that the run leaves out waits for it', async t => {
   await store.addProduct({ name: 'Vase', price: 50, quantity: 3 })
   const unrefunded = { lines: [{ name: 'Vase', quantity: 1 }], packed: false }
-  const waiting = await store.requestOrThrow('POST', '/orders', unrefunded)
-  const orders = [await order({ Vase: 1 }, 'Post'), await order({ Vase: 1 }, 'Post')]
-  await store.requestOrThrow('PATCH', `/orders/${orders[0].number}`, { data: { missing: 'Vase' } })
+  await store.requestOrThrow('POST', '/orders', unrefunded)
+  await order({ Vase: 1 }, 'Post')
+  await order({ Vase: 1 }, 'Post')
+  await store.countStock('Vase', 0)
 
   const page = await openPreview(t, 'Vase')
   await confirm(page)
   t.equal(await readResult(page), 'Refunded €110.00 in 2 orders.')
-  t.strictSame((await store.getOrder(waiting.number)).data, { missing: 'Vase' })
+  const archived = await store.requestOrThrow('GET', '/products?offSale')
+  t.hasStrict(
+    archived.find(({ name }) => name === 'Vase'),
+    { quantity: 0, onShelf: 0, shortage: 1 },
+  )
 })
 
 // These come last, because the store refuses checkouts for a while after an outage.

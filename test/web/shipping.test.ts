@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import type { CheckoutResponse } from '@bazaar/contract'
 import t, { type Test } from 'tap'
 import { assertShape } from '../support/assert-shape.ts'
-import { browserErrors, findAccessibilityViolations, launchBrowser, openPage } from '../support/browser.ts'
+import { browserErrors, findAccessibilityViolations, launchBrowser, openPage, pressButton } from '../support/browser.ts'
 import { createPng } from '../support/images.ts'
 import { startMockSmtpServer } from '../support/mocks/smtp-server.ts'
 import { scan } from '../support/scanner.ts'
@@ -412,7 +412,7 @@ t.test('on a phone, packing asks for the units that are left, and nothing covers
 
 t.test('a batch, an import, and a pickup ask about orders with a missing item', async t => {
   const waiting = await buyAs('Buyer Fifteen')
-  const waitingPickup = await buyAs('Buyer Sixteen', 'Pickup')
+  await buyAs('Buyer Sixteen', 'Pickup')
   const complete = await buy(store, stripe, { lines: lines.slice(0, 1), delivery: 'To Germany' }, { address })
   const question = page.getByRole('dialog', { name: '1 order has missing items' })
 
@@ -421,8 +421,9 @@ t.test('a batch, an import, and a pickup ask about orders with a missing item', 
   await page.getByRole('link', { name: 'To ship 2' }).waitFor()
   await page.getByLabel('Select all').click()
 
-  // The report comes after the selection, and from another order.
-  await store.requestOrThrow('PATCH', `/orders/${waitingPickup.number}`, { data: { missing: 'TEE' } })
+  // The count comes after the selection.
+  await store.countStock('TEE', 0)
+  t.teardown(() => store.countStock('TEE', 100))
   await page.getByText('Tour T-Shirt, L is missing').first().waitFor()
   await clickButton('Mark 2 as shipped')
   t.equal(await question.getByRole('paragraph').first().textContent(), `#${waiting.number} · Tour T-Shirt, L`)
@@ -463,7 +464,7 @@ t.test('an email is promised only with an email account, and only for online ord
   t.equal(await footer.innerText(), 'Oldest first.')
 })
 
-t.test('a warning neither covers nor moves an order, and a missing item is not restocked', async t => {
+t.test('a warning neither covers nor moves an order, and only the missing item is not restocked', async t => {
   await store.requestOrThrow('PUT', '/products/VASE', { title: 'Vase', price: 95, quantity: 1 })
   const vaseOrder = { lines: [{ name: 'VASE', quantity: 1 }, ...lines], packed: false }
   const { number } = await store.requestOrThrow('POST', '/orders', vaseOrder)
@@ -472,8 +473,8 @@ t.test('a warning neither covers nor moves an order, and a missing item is not r
   await phone.evaluate("location.hash = 'ship'")
   const before = await phone.locator('.parcels').boundingBox()
 
-  await store.requestOrThrow('PATCH', `/orders/${number}`, { data: { missing: 'VASE' } })
-  const warning = await phone.locator('.alert', { hasText: 'Vase is missing' }).boundingBox()
+  await store.countStock('VASE', 0)
+  const warning = await phone.locator('.alert', { hasText: 'Vase: 1 too few' }).boundingBox()
   const list = await phone.locator('.parcels').boundingBox()
   t.equal(list.y, before.y)
   t.ok(warning.y >= list.y + list.height, 'the warning is below the last order')
@@ -481,8 +482,10 @@ t.test('a warning neither covers nor moves an order, and a missing item is not r
 
   await phone.evaluate(`location.hash = 'orders/${number}'`)
   await phone.getByRole('button', { name: 'Cancel order' }).click()
-  t.equal(await phone.getByLabel('Put 4 items back in stock').isChecked(), false)
-  t.equal(await phone.getByText('Reported missing during packing: Vase.').count(), 1)
+  const lpStock = await store.getStock('LP')
+  await pressButton(phone.getByRole('dialog').getByRole('button', { name: 'Cancel order' }))
+  await phone.getByRole('dialog').waitFor({ state: 'detached' })
+  t.strictSame([await store.getStock('VASE'), await store.getStock('LP')], [0, lpStock + 1])
 })
 
 t.test('the browser logged no errors', async t => {

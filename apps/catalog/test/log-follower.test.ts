@@ -37,7 +37,7 @@ async function startFollower(t: Test, prepare: (cluster: FakeCluster) => void = 
   })
 
   const isCaughtUp = () => catalog.products.appliedIndex === cluster.lines.length
-  const getQuantity = () => catalog.products.get('Tux')?.quantity
+  const getQuantity = () => catalog.products.get('Tux')?.balance
   return { cluster, catalog, follower, run, warnings, isCaughtUp, getQuantity }
 }
 

@@ -54,14 +54,14 @@ const permissionsTable = `
   PUT    /products                              s   a
   PUT    /products/Tux                          s   a
   DELETE /products/Tux                          s   a
-  POST   /products/Tux/stock                    s   a
+  POST   /products/Tux/stock                  o s   a
   GET    /products/Tux/history                o s r a
   GET    /sales                               o s r a
   GET    /stocks                        -     o s r a
   GET    /stocks/Tux                    -     o s r a
   PUT    /stocks/Tux                            s   a
   DELETE /stocks/Tux                            s   a
-  POST   /stocks/Tux/stock                      s   a
+  POST   /stocks/Tux/stock                    o s   a
   POST   /orders                       (-)    o s(r)a
   GET    /orders                              o     a
   GET    /orders/1                     (-)    o(s r)a
@@ -259,6 +259,7 @@ tap.test('the permissions in the docs match the table', async t => {
     '`orders`': 'oa',
     '`orders`, or none in a new shop': 'oa',
     '`stock`': 'sa',
+    '`stock`, or `orders` for a count': 'osa',
     Owner: 'a',
   }
 

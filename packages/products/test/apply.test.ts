@@ -240,3 +240,32 @@ t.test('a listing remembers the newest 250 URLs that its images came from', asyn
   await applyImport({ ...emptyPlan, listings: [planListing('a', 'front')] }, target, options)
   t.strictSame(Object.keys(requests.at(-1).body.imageSources), [...oldHashes.slice(1), hashImageUrl('front')])
 })
+
+const countBody = { counted: 1, seen: 5, ifCounts: 2, allowShortage: true } as const
+const countRequest = { method: 'POST', path: '/products/MUG/stock', body: countBody }
+const createRejection = (reason: string) => ({ error: { reason, message: reason } })
+
+async function importCount(...responses: object[]) {
+  const { target, requests } = createTarget(() => responses.shift())
+  const plan = { ...emptyPlan, counts: [{ name: 'MUG', ...countBody }] }
+  const { rejections, shortages } = await applyImport(plan, target, options)
+  return { requests, rejections, shortages: Object.fromEntries(shortages) }
+}
+
+t.test("a count is one request, even if it's short or rejected", async t => {
+  const requests = [countRequest]
+  t.strictSame(await importCount({ data: { shortage: 2 } }), { requests, rejections: [], shortages: { MUG: 2 } })
+  t.strictSame(await importCount(createRejection('UPGRADING')), { requests, rejections: ['UPGRADING'], shortages: {} })
+})
+
+t.test("someone else's count stands, and is reported unless it found the same number", async t => {
+  const requests = [countRequest, { method: 'GET', path: '/products/MUG' }]
+
+  for (const [lookup, rejections, shortages] of [
+    [{ data: { onShelf: 1, shortage: 2 } }, [], { MUG: 2 }],
+    [{ data: { onShelf: 5 } }, ['"MUG": someone else counted it during the import; check its stock'], {}],
+    [createRejection('PRODUCT_NOT_FOUND'), ['PRODUCT_NOT_FOUND'], {}],
+  ]) {
+    t.strictSame(await importCount(createRejection('CHANGED'), lookup), { requests, rejections, shortages })
+  }
+})

@@ -113,3 +113,13 @@ t.test('other imports still need a price', async t => {
   const { stockCount, errors } = await read('SKU,Price inc VAT,Quantity\nMUG,,7\nCAP,12,1')
   t.strictSame([stockCount, errors], [null, ['row 2: the price is missing']])
 })
+
+t.test("a short product's count is sent even if it equals the units on hand", async t => {
+  const { stockCount } = await read('SKU,Quantity\nMUG,0\n')
+  const soldOut = { name: 'MUG', price: 9, quantity: 0, onShelf: 0, counts: 2 }
+
+  t.strictSame(planStockCount(stockCount, [soldOut], []).counts, [])
+  t.strictSame(planStockCount(stockCount, [{ ...soldOut, shortage: 1 }], []).counts, [
+    { name: 'MUG', counted: 0, seen: 0, ifCounts: 2, allowShortage: true },
+  ])
+})

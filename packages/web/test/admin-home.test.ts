@@ -157,14 +157,15 @@ t.test('Needs attention lists money first, with one row per order that names its
       { kind: 'refund-failed', order: 7, amount: 5, detail: 'declined' },
     ],
     owedOrders: [owed(7), owed(8)],
-    missingProducts: ['MUG'],
+    shortages: [{ name: 'MUG', title: 'Mug', units: 2, onHand: 0 }],
+    ordersToShip: [owed(5), { ...owed(6), lines: [] }],
     lostDisputes: [{ order: 9, amount: 20 }],
   } as never)
   const wordings = items.map(({ describe }) => describe('Ana'))
 
   t.strictSame(
     items.map(({ key }) => key),
-    ['refund-failed-7', 'refund-due-8', 'missing-MUG', 'backup-missing', 'lost-dispute-9'],
+    ['refund-failed-7', 'refund-due-8', 'shortage-MUG', 'backup-missing', 'lost-dispute-9'],
   )
   t.hasStrict(wordings, [
     {
@@ -172,7 +173,7 @@ t.test('Needs attention lists money first, with one row per order that names its
       text: 'The customer’s bank declined it. You still owe €5.00 · A customer withdrew · An email to a customer failed',
     },
     { text: 'Returned, but not refunded', action: { label: 'Refund €16.20', href: '#orders/8/refund' } },
-    { title: 'Mug was reported missing' },
+    { title: 'Mug: 2 too few for open orders.', text: 'Affected orders: #5' },
     { title: 'No backup yet' },
     { title: 'Lost dispute with Ana', text: 'The bank returned €20.00 to the customer' },
   ])

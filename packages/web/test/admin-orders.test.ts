@@ -11,7 +11,6 @@ import {
   activeOrderNumber,
   claimNextOrder,
   getOtherPacker,
-  markProductFound,
   packableOrders,
   postponeOrder,
   previousPacker,
@@ -188,6 +187,7 @@ t.test('a packer who loses the race for an order gets the next one, and is told 
   cacheFetchedOrders([createOrder({ packed: false }), claimedBy('ben', 11, 8)])
   const taken = { ...claimedBy('eva', 0), version: '"42"' }
   const { requests, headers } = mockApi(
+    { data: [] },
     createFailure('CHANGED', {}, 412),
     { data: taken },
     { data: claimedBy('ana', 0, 8) },
@@ -195,8 +195,8 @@ t.test('a packer who loses the race for an order gets the next one, and is told 
   await claimNextOrder()
 
   const claim = { data: { packer: /^ana \w{4} 12:3\d$/ } }
-  assertShape(t, requests, [['PATCH /orders/7', claim], ['GET /orders/7'], ['PATCH /orders/8', claim]])
-  t.equal(headers[0]['if-match'], '"41"')
+  assertShape(t, requests.slice(1), [['PATCH /orders/7', claim], ['GET /orders/7'], ['PATCH /orders/8', claim]])
+  t.equal(headers[1]['if-match'], '"41"')
   t.strictSame([activeOrderNumber.value, previousPacker.value], [8, 'ben'])
 })
 
@@ -207,17 +207,6 @@ t.test('postponed orders are offered last, in the order in which they were postp
   await postponeOrder(orders[0])
 
   t.strictSame(toNumbers(packableOrders.value), [23, 22, 21])
-})
-
-t.test('a missing product holds up every order with it, and finding it clears only its own report', async t => {
-  const reported = (missing: string) => createOrder({ packed: false, data: { missing } })
-  cacheFetchedOrders([reported('MUG\nHAT'), createOrder({ number: 8, packed: false })])
-  t.strictSame(packableOrders.value, [])
-
-  const { requests } = mockApi({ data: reported('HAT') })
-  await markProductFound('MUG')
-  t.strictSame(requests, [['PATCH /orders/7', { data: { missing: 'HAT' } }]])
-  t.strictSame(toNumbers(packableOrders.value), [7, 8])
 })
 
 t.test("a change to any part of the recipient's name or address makes a printed label outdated", async t => {

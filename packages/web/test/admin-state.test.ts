@@ -1,6 +1,7 @@
 import { assertShape } from '../../../test/support/assert-shape.ts'
 import './fixtures/browser-globals.ts'
 import t, { type Test } from 'tap'
+import { asJson } from '../../../test/support/as-json.ts'
 import { alerts, refreshAlerts } from '../src/admin/state/alerts.ts'
 import { historyRevision, reloadOnChange } from '../src/admin/state/changes.ts'
 import {
@@ -249,6 +250,6 @@ t.test('an archived SKU keeps its latest stock, and is restored at its price', a
   t.strictSame(findKnownSku('MUG'), { product: mug, isActive: false })
 
   await restoreSku(mug)
-  t.strictSame([findKnownSku('MUG'), archivedProducts.value.size], [{ product: mug, isActive: true }, 0])
+  t.strictSame([asJson(findKnownSku('MUG')), archivedProducts.value.size], [{ product: mug, isActive: true }, 0])
   t.strictSame(requests, [['DELETE /products/MUG'], ['PUT /products/MUG', { price: mug.price }]])
 })

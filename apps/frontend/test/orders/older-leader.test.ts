@@ -1,5 +1,6 @@
-import { BazaarError, type Command } from '@bazaar/contract'
+import { BazaarError, type Command, createShortCountError } from '@bazaar/contract'
 import t from 'tap'
+import { asJson } from '../../../../test/support/as-json.ts'
 import { assertShape } from '../../../../test/support/assert-shape.ts'
 import { CommandSender } from '../../src/orders/command-sender.ts'
 import { submitToAnyLeader } from '../../src/orders/older-leader.ts'
@@ -101,4 +102,44 @@ t.test('a payment with line taxes is logged if an older leader takes over betwee
 
   await t.resolves(pay())
   await t.rejects(pay(new BazaarError('OUT_OF_STOCK', 'Tux')), { reason: 'NO_QUORUM' }, 'the first may still be logged')
+})
+
+const olderCount = { type: 'stock', key: 'a', name: 'Tux', quantity: -2, counted: 1, ifCorrections: 4 } as const
+const newerCount = { ...olderCount, ifCounts: 3, allowShortage: true } as const
+
+/** Submits a count to a leader of version 1.8 that has two units available. Returns the command that it accepts. */
+function submitCount(command: Command) {
+  const sender = new CommandSender({ ...createDeps(/allowShortage|ifCounts|isByPacker/), onResult: () => {} })
+  return submitToAnyLeader(command, async sent => {
+    await sender.submit(sent)
+    if (sent.type === 'stock' && sent.quantity < -2) throw new BazaarError('OUT_OF_STOCK', 'Tux: 2 in stock')
+    return asJson(sent)
+  })
+}
+
+t.test('an ordinary count reaches an older leader with the members that it knows', async t => {
+  for (const members of [newerCount, { ifCounts: 0 }, { allowShortage: true } as const]) {
+    t.strictSame(await submitCount({ ...olderCount, ...members }), olderCount)
+  }
+})
+
+t.test('a short count waits for the upgrade only if it allows a shortage', async t => {
+  await t.rejects(submitCount({ ...newerCount, quantity: -3 }), { reason: 'UPGRADING', details: { cause: 'shortage' } })
+  await t.rejects(submitCount({ ...olderCount, quantity: -3, ifCounts: 3 }), { reason: 'OUT_OF_STOCK' })
+})
+
+t.test("a packer's count has no older form, and neither has one that only the log's format prevents", async t => {
+  for (const [command, error] of [
+    [{ ...newerCount, isByPacker: true }, new BazaarError('UPGRADING', 'the leader runs an older release')],
+    [newerCount, createShortCountError('Tux')],
+  ] as const) {
+    const attempts: Command[] = []
+    const reject = async (sent: Command) => {
+      attempts.push(sent)
+      throw error
+    }
+
+    t.equal(await submitToAnyLeader(command, reject).catch(rejection => rejection), error)
+    t.strictSame(attempts, [command])
+  }
 })

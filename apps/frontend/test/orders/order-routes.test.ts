@@ -439,7 +439,7 @@ tap.test('a product can be deactivated and reactivated', async t => {
   t.equal((await get('/products/Kite')).statusCode, 404)
   t.strictSame((await get('/products')).json().data.length, 1)
   t.strictSame((await get('/products?offSale', ownerHeaders)).json(), {
-    data: [{ ...gone.data, onShelf: 3 }],
+    data: [{ ...gone.data, onShelf: 3, corrections: 0, counts: 0 }],
     next: null,
   })
   t.equal((await get('/products/Kite')).statusCode, 404, 'unauthenticated clients still cannot see it')

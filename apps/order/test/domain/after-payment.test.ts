@@ -79,8 +79,8 @@ t.test(
       t,
       [ledger.product('Tux'), ledger.product('Kite')],
       [
-        { quantity: 2, held: 0 },
-        { quantity: 0, held: 0 },
+        { balance: 2, held: 0 },
+        { balance: 0, held: 0 },
       ],
     )
 

@@ -72,7 +72,7 @@ t.test('the ledger tracks stock and orders', async t => {
   add({ ...tux, price: 9, quantity: 1000, key: 'reprice' })
   t.hasStrict(
     ledger.product('Tux'),
-    { price: 9, quantity: 11, isInactive: false },
+    { price: 9, balance: 11, isInactive: false },
     'reprices a known product and leaves its stock',
   )
 })

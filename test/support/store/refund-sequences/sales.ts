@@ -1,5 +1,6 @@
 /** The ways in which an order comes to be paid. Each opens the books for it. */
 import assert from 'node:assert/strict'
+import { logFormats } from '@bazaar/contract'
 import { submitCancellation } from '../../../../packages/web/src/admin/orders/cancel-order.ts'
 import { updateOrderIfUnchanged } from '../../../../packages/web/src/admin/orders/order-updates.ts'
 import {
@@ -129,9 +130,10 @@ export const sales: Record<string, (setting: Setting) => Promise<Books>> = {
   async 'with tax, while the log format is kept'(setting) {
     const { shop, random, cart } = setting
     const sale = await openCheckout(shop, cart, pickCheckout(setting, random.pick(['added', 'included'] as const)))
-    shop.formatLimit.maxVersion--
+    const { maxVersion } = shop.formatLimit
+    shop.formatLimit.maxVersion = logFormats.lineTaxes - 1
     await setSessionStatus(shop, 'paid')
-    shop.formatLimit.maxVersion++
+    shop.formatLimit.maxVersion = maxVersion
     return new Books({ ...sale, hasLineTaxes: false }, shop.now)
   },
 

@@ -1,0 +1,84 @@
+import './fixtures/browser-globals.ts'
+import t from 'tap'
+import { asJson } from '../../../test/support/as-json.ts'
+import { waitFor } from '../../../test/support/wait.ts'
+import { planCancellation } from '../src/admin/orders/cancel-order.ts'
+import { getMissingProducts, refreshShortages, shortages, watchShortages } from '../src/admin/orders/shortages.ts'
+import { activeOrderNumber, claimNextOrder, packableOrders } from '../src/admin/shipping/packing-claims.ts'
+import { saveStockCount } from '../src/admin/state/product-api.ts'
+import { applyProductChanges, listStaleShortages } from '../src/admin/state/product-state.ts'
+import { createFailure, mockApi } from './fixtures/api.ts'
+import { addOrder, mugLine, openAdminWith, vase, vaseLine } from './fixtures/vases.ts'
+
+const shortVase = { ...vase, shortage: 2 }
+const vaseShortage = { name: 'VASE', title: 'Vase', units: 2, onHand: 1 }
+const listShortages = () => [...shortages.value.values()]
+
+t.beforeEach(() => openAdminWith(shortVase))
+
+t.test('shortages are looked up after events, but only for sold-out and archived products', async t => {
+  openAdminWith(vase)
+  applyProductChanges([
+    { name: 'VASE', price: 95, quantity: 0 },
+    { name: 'MUG', price: 8, quantity: 4 },
+    { name: 'URN' },
+  ])
+  const urn = { name: 'URN', price: 40, quantity: 0, onShelf: 0, shortage: 1 }
+  const { requests } = mockApi({ data: [shortVase] }, { data: [urn], next: null })
+
+  Object.assign(document, { hidden: false })
+  t.teardown(watchShortages())
+  Object.assign(document, { hidden: true })
+
+  await waitFor('both shortages', () => shortages.value.size === 2)
+  t.strictSame(listShortages(), [{ name: 'URN', title: 'URN', units: 1, onHand: 0 }, vaseShortage])
+  t.strictSame(requests.flat(), ['GET /products?name=VASE', 'GET /products?offSale&limit=1000'])
+})
+
+t.test('a shortage outlasts a failed lookup, which stays due', async t => {
+  applyProductChanges([{ name: 'VASE', title: 'Vase', price: 95, quantity: 3 }])
+  mockApi(createFailure('INVALID'), { data: [{ ...vase, quantity: 3 }] })
+
+  await refreshShortages()
+  t.strictSame([listShortages(), listStaleShortages()], [[vaseShortage], ['VASE']])
+  await refreshShortages()
+  t.strictSame([listShortages(), listStaleShortages()], [[], []])
+})
+
+t.test("another product's sale doesn't render the shortages again", async t => {
+  const before = shortages.value
+  applyProductChanges([{ name: 'MUG', price: 8, quantity: 4 }])
+  t.equal(shortages.value, before)
+})
+
+t.test('packers skip only the orders that need more than is on hand', async t => {
+  const orders = [
+    addOrder(1, { lines: [{ ...vaseLine, quantity: 2 }, mugLine] }),
+    addOrder(2),
+    addOrder(3, { lines: [{ ...vaseLine, quantity: 2, returned: 1 }] }),
+  ]
+
+  t.strictSame(asJson(packableOrders.value), orders.slice(1))
+  t.strictSame(getMissingProducts(orders[0]), ['VASE'])
+  t.strictSame(getMissingProducts(orders[1], new Map([['VASE', 1]])), ['VASE'], 'another order gets the vase first')
+})
+
+t.test("a packer isn't given an order whose last unit has just shipped or been reported missing", async t => {
+  for (const known of [shortVase, vase]) {
+    openAdminWith(known)
+    addOrder(1)
+    const { requests } = mockApi({ data: [{ ...shortVase, onShelf: 0 }] })
+    await claimNextOrder()
+    t.strictSame([activeOrderNumber.value, requests.flat()], [null, ['GET /products?name=VASE&name=MUG']])
+  }
+})
+
+t.test('an order with a short product is restocked like any other', async t => {
+  t.strictSame(await planCancellation(addOrder(1)), { change: { state: 'cancelled' }, warning: null })
+})
+
+t.test("a short count that the log can't hold yet fails at once", async t => {
+  const { requests } = mockApi(createFailure('UPGRADING', { cause: 'shortage' }, 503))
+  await t.rejects(saveStockCount({ name: 'VASE', counted: 0, seen: 1, allowShortage: true }), { reason: 'UPGRADING' })
+  t.equal(requests.length, 1)
+})
