@@ -8,6 +8,7 @@ import { planCancellation } from '../src/admin/orders/cancel-order.ts'
 import { shortages } from '../src/admin/orders/shortages.ts'
 import { describeUncounted, loadShortCounts, uncountedProducts } from '../src/admin/orders/uncounted-products.ts'
 import { packableOrders } from '../src/admin/shipping/packing-claims.ts'
+import { sendMutation } from '../src/admin/state/outbox.ts'
 import { saveStockCount } from '../src/admin/state/product-api.ts'
 import { createFailure, mockApi } from './fixtures/api.ts'
 import { addOrder, mugLine, openAdminWith, vase, vaseLine } from './fixtures/vases.ts'
@@ -78,12 +79,13 @@ t.test("a report holds up every order with its product, and a count clears only 
   t.strictSame(asJson(packableOrders.value), [waiting])
 })
 
-t.test('a rejected count clears no report', async t => {
+t.test('neither a rejected count nor an adjustment clears a report', async t => {
   addOrder(1, reported)
-  const { requests } = mockApi(createFailure('CHANGED', {}, 412))
+  const { requests } = mockApi(createFailure('CHANGED', {}, 412), { data: vase })
   await t.rejects(countVase(), { reason: 'CHANGED' })
+  await sendMutation('1 Vase added', 'POST', '/products/VASE/stock', { quantity: 1 })
   await setImmediate()
-  t.strictSame([requests.length, listUncounted()], [1, ['VASE']])
+  t.strictSame([requests.length, listUncounted()], [2, ['VASE']])
 })
 
 t.test('a short count is a hint until the product is counted or delivered', async t => {

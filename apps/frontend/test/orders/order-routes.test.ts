@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { systemClock } from '@bazaar/contract'
+import { BazaarError, systemClock } from '@bazaar/contract'
 import tap from 'tap'
 import { assertShape } from '../../../../test/support/assert-shape.ts'
 import { waitFor } from '../../../../test/support/wait.ts'
@@ -251,7 +251,7 @@ tap.test('a rejected request explains the problem and includes the details', asy
   const post = (body: unknown, key?: string) => owner.post('/orders', body, key)
   const patch = (body: unknown, number: number | string = 1) => owner.patch(`/orders/${number}`, body)
   const emptyChangeMessage =
-    'body must have one of state, lines, hold, extras, refunded, waived, packed, tracking, data'
+    'body must have one of state, lines, hold, extras, refunded, waived, back, packed, tracking, data'
   const cases: [answer: ReturnType<typeof post>, status: number, reason: string, more: object][] = [
     [post({ lines: [] }), 400, 'INVALID', {}],
     [patch({ packed: true, refundMethod: 'cash' }), 400, 'INVALID', { message: /must come with refunded/ }],
@@ -426,6 +426,21 @@ tap.test('a new shop accepts a cart as soon as all its replicas support it', asy
   cluster.shop.formatPolicy.canUpgradeTo = () => ++checkCount > 2
   t.hasStrict((await owner.post('/orders', { lines: [{ name: 'Tux', quantity: 1 }] })).json(), { data: { number: 1 } })
   t.equal(checkCount, 3)
+})
+
+tap.test("a count keeps its guard under a leader that doesn't know ifCounts", async t => {
+  const { cluster, owner } = await setUpShop(t)
+  cluster.shop.formatPolicy.canUpgradeTo = () => true
+  const execute = cluster.shop.execute.bind(cluster.shop)
+  cluster.shop.execute = (...commands) => {
+    if (/ifCounts|allowShortage/.test(JSON.stringify(commands))) throw new BazaarError('INVALID', 'unknown member')
+    return execute(...commands)
+  }
+  const count = () => owner.post('/products/Kite/stock', { counted: 2, seen: 3, ifCounts: 0, allowShortage: true })
+
+  await owner.post('/products/Kite/stock', { quantity: 5 })
+  t.hasStrict((await count()).json(), { data: { quantity: 7 } }, 'a delivery adds to the count')
+  t.hasStrict((await count()).json(), { error: { reason: 'CHANGED' } })
 })
 
 tap.test('a product can be deactivated and reactivated', async t => {

@@ -462,7 +462,7 @@ t.test('a replica that starts without a cache downloads the whole log', { skip: 
       column => `SELECT number FROM orders ORDER BY ${column} DESC LIMIT 3`,
     )
     for (const query of newestOrderQueries) t.equal(server.sql(query), '21000\n20999\n20998')
-    t.equal(server.sql('SELECT * FROM stock'), `${name}|9.5|28999|t||`)
+    t.equal(server.sql('SELECT * FROM stock'), `${name}|9.5|28999|t|||0`)
 
     const history = 'SELECT what, change, quantity, number FROM stock_history ORDER BY index LIMIT 3'
     t.equal(server.sql(history), 'stocked|50000|50000|\nstocked|-1|49999|\nsold|-1|49998|1')
