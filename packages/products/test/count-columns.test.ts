@@ -16,6 +16,9 @@ async function count(text: string, options: ReadProductsOptions = {}, skus = ['A
   return { stock: Object.fromEntries(counts.map(({ name, counted }) => [name, counted])), warnings, errors, skipNotes }
 }
 
+const locationAdvice =
+  'these rows are locations, so keep the one that you ship from, or add up their quantities in one row if you ship from several'
+
 const inventory = `Handle,Title,Option1 Name,Option1 Value,SKU,Unavailable,Committed,Available,On hand
 tee,Tee,Size,S,A,0,1,0,1
 tee,Tee,Size,M,B,2,3,4,9
@@ -113,7 +116,7 @@ t.test('an unused column that tells repeated names apart is proposed as the SKU'
   t.match(errors[0], /^row 3: "Taza" is also in row 2; if the SKUs are in "Código", .* "Código=SKU"$/)
 
   const withoutCodes = await read('Name,Price,Weight,Shelf\nMug,9,200,A1\nMug,12,300,A2')
-  t.strictSame(withoutCodes.errors, ['row 3: "Mug" is also in row 2; remove one of them'])
+  t.strictSame(withoutCodes.errors, [`row 3: "Mug" is also in row 2; ${locationAdvice}`])
 })
 
 t.test('Counted wins over a remembered stock column, and nothing is subtracted from it', async t => {
@@ -139,7 +142,7 @@ t.test("text under Committed gets a warning, and doesn't fail its row", async t 
 t.test("committed units that can't be read don't go back on sale", async t => {
   const { stock, errors } = await count('SKU,Committed,On hand\nA,2 pcs,5\nB,0 pcs,5\nC,2 pcs,0')
   t.strictSame(stock, { B: 5, C: 0 })
-  t.strictSame(errors, ['row 2: the quantity "2 pcs" is not a number'])
+  t.strictSame(errors, [`row 2: "2 pcs" in the column "Committed" isn't a whole number; use digits only`])
   t.strictSame((await count('SKU,Committed,On hand\nA,1.5,5\nB,n/a,4\nC,2026-12-01,3')).stock, { B: 4, C: 3 })
   t.strictSame((await count('SKU,Committed,On hand\nA,2 (#1001),5\nB,x2,5\nC,1,5')).stock, { C: 4 })
 })
@@ -182,4 +185,31 @@ t.test("an inactive row with a 0 doesn't fail a count", async t => {
     const { stock, errors } = await count(`SKU,Name,Qty,Published\nA,Mug,3,yes\n${row}`)
     t.strictSame({ stock, errors }, { stock: { A: 3 }, errors: [] })
   }
+})
+
+t.test("only Shopify's committed units are subtracted on top of the shop's open orders", async t => {
+  // Each product has 3 units in open orders.
+  const shopProducts = [
+    ...['A', 'B', 'C'].map(name => ({ name, price: 9, quantity: 96, onShelf: 99 })),
+    { name: 'D', price: 9, quantity: 0, onShelf: 1, shortage: 2 },
+  ]
+  const countWith = async (headings: string) => {
+    const { stockCount } = await read(`${headings}\na,A,10,3,0\nb,B,10,5,0\nc,C,10,1,4\nd,D,2,3,0`)
+    return planStockCount(stockCount, shopProducts, []).counts.map(({ counted }) => counted)
+  }
+
+  t.strictSame(await countWith('Note,SKU,On hand,Committed,Unavailable'), [10, 8, 6, 2])
+  t.strictSame(await countWith('Handle,SKU,On hand,Committed,Unavailable'), [7, 5, 5, 0])
+  t.strictSame(await countWith('Note,SKU,On hand (current),Committed,Unavailable'), [7, 5, 5, 0])
+  t.strictSame(await countWith('Note,SKU,On hand,Committed (not editable),Unavailable'), [7, 5, 5, 0])
+  t.match((await read('SKU,On hand,Committed\nA,10,3')).warnings[0], /only beyond .* open orders; .* by hand/)
+})
+
+t.test('rows of one SKU in two locations are called locations, and not counted', async t => {
+  const { stock, errors } = await count(
+    'Handle,SKU,Location,On hand\na,A,Shop,5\na,A,Depot,7\nb,B,Shop,1\nb,B,Shop,1\nc,C,Shop,2',
+  )
+  t.strictSame(stock, { C: 2 })
+  t.equal(errors[0], `row 2: "A" is also in row 3; ${locationAdvice}`)
+  t.equal(errors[2], 'row 4: "B" is also in row 5; remove one of them')
 })

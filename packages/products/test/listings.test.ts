@@ -5,6 +5,7 @@ import { openProductFile, planImport, readProducts } from '../src/index.ts'
 const read = async (text: string, includeDrafts = true) =>
   readProducts(await openProductFile(Buffer.from(text), 'export.csv'), { today: '2026-12-21', includeDrafts })
 
+const omitGaps = ({ gaps, ...listing }) => listing
 const image = (name: string | number) => `https://cdn.example/${name}.jpg`
 
 const shopifyHeaders = {
@@ -32,7 +33,7 @@ for (const [age, headers] of Object.entries(shopifyHeaders)) {
       { name: 'Ticket', price: 15 },
     ])
 
-    t.strictSame(listings[0], {
+    t.strictSame(omitGaps(listings[0]), {
       handle: 'tour-tee',
       hasOwnHandle: true,
       format: 'shopify',
@@ -89,7 +90,7 @@ const wooCommerceRows = String.raw`
 t.test('a WooCommerce export brings whole products in each of its languages', async t => {
   for (const headers of wooCommerceHeaders) {
     const { products, listings, notes } = await read(headers + wooCommerceRows)
-    t.strictSame(listings[0], {
+    t.strictSame(omitGaps(listings[0]), {
       handle: 'tea',
       hasOwnHandle: false,
       format: 'woocommerce',
@@ -140,7 +141,7 @@ Mug;9;<p>Blue</p>;;;;;
       { name: 'Tee - S / Blue', price: 20 },
       { name: 'Mug', price: 9 },
     ])
-    t.strictSame(listings[0], {
+    t.strictSame(omitGaps(listings[0]), {
       handle: 'tee',
       hasOwnHandle: false,
       format: 'spreadsheet',
@@ -372,4 +373,22 @@ t.test('a row that gains a SKU stays the same product, although its title gains 
 
   const twoSizes = await plan('Cap,S,C1,1,3\nCap,M,C3,1,3\nCap,,C2,1,3')
   t.equal(twoSizes.lines[0], 'new: "Cap - S", "Cap - M"', 'one of several sizes never had the plain title')
+})
+
+t.test('every kind of file gets a note on a price of 0', async t => {
+  for (const text of [
+    'Handle,Title,Variant SKU,Variant Price\ntent,Tent,A,0.00',
+    'Type,SKU,Name,Published,Regular price\nsimple,A,Tent,1,0',
+    'name,price,listing,listing title\nA,0,tent,Tent',
+    '[{"name":"A","price":0}]',
+  ]) {
+    t.strictSame((await read(text)).notes, ['free because their price is 0: "A"'], text)
+  }
+})
+
+t.test('a Handle column keeps the warning about a column that may hide products', async t => {
+  const rows = 'SKU,Name,Price,State\nmug,A,Mug,9,active\ncap,B,Cap,9,hidden'
+  const { warnings } = await read(`Note,${rows}`)
+  t.match(warnings[0], /^hidden products may go on sale, because Bazaar ignores "State"/)
+  t.strictSame((await read(`Handle,${rows}`)).warnings, warnings)
 })

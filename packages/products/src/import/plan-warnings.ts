@@ -2,8 +2,8 @@
 import { describeClearedFields } from '../listings/cleared-fields.ts'
 import { toSingleLine } from '../model/cell-values.ts'
 import { phrase } from '../model/phrase.ts'
-import type { PlannedListing, ShopProduct } from '../model/types.ts'
-import { type ImportedProduct, type ImportNote, quoteValue } from '../model/validation.ts'
+import type { PlannedListing, ShopListing, ShopProduct } from '../model/types.ts'
+import { type ImportedProduct, type ImportNote, quoteValue, quoteValues } from '../model/validation.ts'
 
 export function warnOfClearedFields(listings: readonly PlannedListing[]): ImportNote[] {
   return listings.flatMap(listing =>
@@ -26,5 +26,42 @@ export function warnOfDuplicates(
 
     const values = { title: quoteValue(title), sku: quoteValue(name), existing: quoteValue(existing) }
     return [[label, phrase('{title} (new {sku}, existing {existing})', values)]]
+  })
+}
+
+/** Names the products whose variants end up on several pages. `staying` has the SKUs that remain on sale. */
+export function warnOfSplits(
+  listings: readonly PlannedListing[],
+  shopListings: readonly ShopListing[],
+  staying: ReadonlySet<string>,
+): ImportNote[] {
+  const plannedIds = new Set(listings.map(({ id }) => id))
+  const newIds = new Map(listings.flatMap(({ id, variants }) => variants.map(({ name }) => [name, id])))
+
+  return shopListings.flatMap(({ id, title, variants }): ImportNote[] => {
+    const pages = variants
+      .filter(({ name }) => staying.has(name))
+      .map(({ name }) => newIds.get(name) ?? (plannedIds.has(id) ? `SKU ${name}` : id))
+    return new Set(pages).size > 1 ? [[phrase('split into separate products'), quoteValue(title)]] : []
+  })
+}
+
+export function warnOfReorderedOptions(
+  listings: readonly PlannedListing[],
+  shopListings: readonly ShopListing[],
+): ImportNote[] {
+  const currentOptions = new Map(shopListings.map(({ id, options }) => [id, options]))
+  const listShared = (texts: readonly string[], others: readonly string[]) =>
+    texts.filter(text => others.includes(text)).join('\n')
+
+  return listings.flatMap(({ id, title, options }) => {
+    const current = currentOptions.get(id) ?? []
+    const orders = [
+      [options.map(({ name }) => name), current.map(({ name }) => name)],
+      ...options.map(({ name, values }) => [values, current.find(option => option.name === name)?.values]),
+    ]
+    return orders
+      .filter(([after = [], before = []]) => listShared(after, before) !== listShared(before, after))
+      .map(([after = []]): ImportNote => [phrase('options reordered'), `${quoteValue(title)} (${quoteValues(after)})`])
   })
 }

@@ -1,6 +1,6 @@
 /** A stock count is a file with quantities but no prices. It corrects the stock, and changes nothing else. */
 import { toSingleLine } from '../model/cell-values.ts'
-import type { ImportedListing } from '../model/types.ts'
+import type { ImportedListing, ShopProduct } from '../model/types.ts'
 import { describeDuplicate, type ImportedProduct, type RawProduct } from '../model/validation.ts'
 import type { SelectedRow } from '../table/select-rows.ts'
 
@@ -19,7 +19,14 @@ interface SharedSku {
   names: string[]
 }
 
-export type CountedProduct = Pick<ImportedProduct, 'name' | 'title' | 'quantity'>
+export type CountedProduct = Pick<ImportedProduct, 'name' | 'title' | 'quantity' | 'committed'>
+
+/** The units on hand that are this shop's. Committed units beyond its open orders belong to another sales channel. */
+export function getOwnUnits({ quantity, committed = 0 }: CountedProduct, product: ShopProduct): number | undefined {
+  const { onShelf = product.quantity, shortage = 0 } = product
+  const inOpenOrders = onShelf + shortage - product.quantity
+  return quantity && Math.max(0, quantity - Math.max(0, committed - inOpenOrders))
+}
 
 /** Lets the rows of a stock count pass the same validation as other products. `toCountedProduct` drops it. */
 export const unusedPrice = 0

@@ -1,6 +1,7 @@
-import { listingFieldNames, maxListingImages } from '@bazaar/contract/store/listing-rules'
+import { listingFieldNames } from '@bazaar/contract/store/listing-rules'
 import { toSingleLine } from '../model/cell-values.ts'
 import type { ImportedListing, ListingDetails, ShopListing } from '../model/types.ts'
+import { isShopImage } from './plan-images.ts'
 
 export interface ListingMatch {
   imported: ImportedListing
@@ -23,12 +24,11 @@ export function indexListingsBySku(listings: readonly ShopListing[]): Map<string
 
 /**
  * Pairs the file's listings, whose variants must already have the shop's names, with the shop's: by ID, or else by a
- * shared SKU. `retitled` has the SKUs that get a new title in the same import.
+ * shared SKU.
  */
 export function matchListings(
   fileListings: readonly ImportedListing[],
   shopListings: readonly ShopListing[],
-  retitled: ReadonlyMap<string, string>,
 ): ListingMatch[] {
   const byId = new Map(shopListings.map(listing => [listing.id, listing]))
   const bySku = indexListingsBySku(shopListings)
@@ -64,7 +64,7 @@ export function matchListings(
     ...fileListings
       .filter(listing => !absorbed.has(listing))
       .map(imported => ({ imported, existing: matches.get(imported) })),
-    ...combined.map(([existing, rows]) => ({ imported: combineLooseRows(rows, existing, retitled), existing })),
+    ...combined.map(([existing, rows]) => ({ imported: combineLooseRows(rows, existing), existing })),
   ]
 }
 
@@ -80,32 +80,35 @@ function isLooseRow({ hasOwnHandle, variants, options }: ImportedListing, owner:
 }
 
 /** Returns a listing with the shop's options and the rows' details and images. */
-function combineLooseRows(
-  rows: ImportedListing[],
-  existing: ShopListing,
-  retitled: ReadonlyMap<string, string>,
-): ImportedListing {
+function combineLooseRows(rows: ImportedListing[], existing: ShopListing): ImportedListing {
   const first = rows[0] as ImportedListing
   const isGroup = existing.variants.length > 1
-  const imageUrls = [...new Set(rows.flatMap(row => row.imageUrls))].slice(0, maxListingImages)
+  const imageUrls = [...new Set(rows.flatMap(row => row.imageUrls))]
   const rowsBySku = new Map(rows.map(row => [row.variants[0]?.name, row]))
 
   const variants = existing.variants.map(({ name, values }) => {
-    const imageUrl = isGroup ? rowsBySku.get(name)?.imageUrls[0] : undefined
+    const imageUrl = isGroup ? findRowImage(rowsBySku.get(name), existing) : undefined
     return { name, values: [...values], ...(imageUrl !== undefined && imageUrls.includes(imageUrl) && { imageUrl }) }
   })
 
-  const statesTitle = first.format !== 'spreadsheet' || variants.some(({ name }) => retitled.has(name))
+  const titledRow = rows.find(({ format, gaps }) => format === 'bazaar' && gaps.title === 'stated')
   return {
     ...(isGroup ? combineDetails(rows, existing) : first),
     handle: existing.id,
     hasOwnHandle: false,
     format: first.format === 'bazaar' ? 'spreadsheet' : first.format,
-    title: existing.options.length === 0 && statesTitle ? first.title : existing.title,
+    title: existing.options.length === 0 ? first.title : (titledRow ?? existing).title,
     options: existing.options.map(({ name, values }) => ({ name, values: [...values] })),
     variants,
     imageUrls,
+    gaps: first.gaps,
   }
+}
+
+/** A lone row's first image is its variant's, unless the row lists the product's whole gallery, as in an export. */
+function findRowImage(row: ImportedListing | undefined, { images }: ShopListing): string | undefined {
+  const isGallery = images.length > 0 && images.every(image => row?.imageUrls.some(url => isShopImage(url, image)))
+  return row?.variants[0]?.imageUrl ?? (row?.gaps.isLoneRow && !isGallery ? row.imageUrls[0] : undefined)
 }
 
 /** One variant's empty cell must not clear a text of the whole listing, and one draft must not hide the others. */

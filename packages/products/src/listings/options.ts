@@ -16,6 +16,8 @@ export interface FileOption {
   /** The order of the values, if the file states one. Otherwise, the order of the rows counts. */
   order: string[]
   values: Map<ProductRow, string>
+  /** The column with its values. A combined option has none. */
+  column?: number | undefined
 }
 
 interface OptionColumn {
@@ -120,6 +122,7 @@ export class OptionReader {
         let option = getOption(name)
         for (let number = 2; option.values.has(row); number++) option = getOption(`${name} ${number}`)
         option.values.set(row, value)
+        option.column = column.value
       }
     }
 
@@ -177,8 +180,9 @@ export class OptionReader {
     return [...options.slice(0, maxListingOptions - 1), { name, order: [], values }]
   }
 
-  #shorten({ name, order, values }: FileOption, head: ProductRow): FileOption {
+  #shorten({ name, order, values, column }: FileOption, head: ProductRow): FileOption {
     return {
+      column,
       name: this.#remarks.shorten(name, maxListingLabelLength, head),
       order: order.filter(value => [...value].length <= maxNameLength),
       values: new Map([...values].map(([row, value]) => [row, this.#remarks.shorten(value, maxNameLength, row)])),

@@ -1,4 +1,5 @@
 import { removeImageExtension } from '@bazaar/contract/store/image-rules'
+import { maxListingImages } from '@bazaar/contract/store/listing-rules'
 import type { ImportedListing, PlannedImage, PlannedListing, ShopListing } from '../model/types.ts'
 import { type ImportNote, quoteValue } from '../model/validation.ts'
 
@@ -22,7 +23,7 @@ export class ImagePlanner {
 
     const fileImages = [
       ...new Map(imported.imageUrls.map(url => this.#resolve(url)).map(image => [getKey(image), image])).values(),
-    ]
+    ].slice(0, maxListingImages)
     const isReplaced = this.#shouldReplace(imported, fileImages, currentIds)
     const finalKeys = isReplaced ? fileImages.map(getKey) : currentIds
 
@@ -67,3 +68,6 @@ export class ImagePlanner {
 function getKey(image: PlannedImage): string {
   return 'id' in image ? image.id : image.url
 }
+
+export const isShopImage = (fileUrl: string, { url }: { url: string }): boolean =>
+  fileUrl.endsWith(url.replace(/^\./, ''))

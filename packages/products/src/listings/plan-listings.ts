@@ -1,19 +1,18 @@
 import { mapListingFields, maxListingVariants } from '@bazaar/contract/store/listing-rules'
 import { htmlToMarkdown } from '../descriptions/html.ts'
 import { markdownToHtml } from '../descriptions/markdown.ts'
-import { toMultiline, toSingleLine } from '../model/cell-values.ts'
+import { isSameText, toMultiline, toSingleLine } from '../model/cell-values.ts'
 import type { ImportedListing, ListingDetails, ListingPlan, PlannedListing, ShopListing } from '../model/types.ts'
 import { type ImportNote, quoteValue } from '../model/validation.ts'
 import { findClearedFields } from './cleared-fields.ts'
 import { getCategoryName } from './details.ts'
+import { fillGaps, type SkuChanges } from './fill-gaps.ts'
 import { ListingIdAllocator } from './ids.ts'
 import { detailFields, hasSameOptionNames, matchListings } from './match-listings.ts'
 import { ImagePlanner } from './plan-images.ts'
 import { sortAlphabeticalSizes } from './sort-sizes.ts'
 
-export interface ListingPlanOptions {
-  /** The titles of the SKUs that the same import creates or retitles. */
-  retitled: ReadonlyMap<string, string>
+export interface ListingPlanOptions extends SkuChanges {
   /** The SKUs that the same import deactivates. */
   gone: ReadonlySet<string>
   replaceImages: boolean
@@ -34,10 +33,11 @@ type Variants = PlannedListing['variants']
 export function planListings(
   fileListings: readonly ImportedListing[],
   shopListings: readonly ShopListing[],
-  { retitled, gone, replaceImages }: ListingPlanOptions,
+  { retitled, active, gone, replaceImages }: ListingPlanOptions,
   notes: ImportNote[],
+  warnings: ImportNote[],
 ): ListingPlan {
-  const matches = matchListings(fileListings, shopListings, retitled)
+  const matches = matchListings(fillGaps(fileListings, shopListings, { retitled, active }, warnings), shopListings)
   const fileSkus = new Set(fileListings.flatMap(({ variants }) => variants.map(({ name }) => name)))
   const ids = new ListingIdAllocator(shopListings.map(({ id }) => id))
   const images = new ImagePlanner(shopListings, replaceImages, notes)
@@ -100,7 +100,7 @@ function isSameDetail(field: keyof ListingDetails, imported: ImportedListing, ex
   const isPlatform = imported.format === 'shopify' || imported.format === 'woocommerce'
   if (field === 'category') {
     const category = toSingleLine(existing.category ?? '')
-    return (value ?? '') === (isPlatform ? getCategoryName(category) : category)
+    return (value ?? '') === (imported.format === 'bazaar' ? category : getCategoryName(category))
   }
 
   if (!isPlatform) return false
@@ -153,14 +153,22 @@ function chooseOptions(imported: ImportedListing, existing: ShopListing): Planne
     values: values.filter(value => existing.variants.some(variant => variant.values[index] === value)),
   }))
 
-  const statesOrder = imported.format === 'bazaar' || imported.format === 'woocommerce'
+  const statesOrder =
+    (imported.format === 'bazaar' && imported.gaps.hasOrderColumns) || imported.format === 'woocommerce'
   const options = sortAlphabeticalSizes(imported, existing)
   const isUnchanged =
     isSameText(usedOptions, imported.options) ||
     isSameText(usedOptions, options) ||
     (!statesOrder && hasSameOptionNames(imported, existing) && hasSameVariants(imported.variants, existing))
 
-  return isUnchanged ? existing.options.map(({ name, values }) => ({ name, values: [...values] })) : options
+  if (isUnchanged) return existing.options.map(({ name, values }) => ({ name, values: [...values] }))
+
+  // Sorted rows reorder an option's values, but don't remove its unused ones.
+  return options.map(({ name, values }, index) => {
+    const isReordered = isSameText(values.toSorted(), usedOptions[index]?.values.toSorted())
+    const unused = existing.options[index]?.values.filter(value => !usedOptions[index]?.values.includes(value)) ?? []
+    return { name, values: isReordered ? [...values, ...unused] : values }
+  })
 }
 
 /** Cleared fields are left out, because they get a warning instead. */
@@ -191,11 +199,4 @@ function hasSameVariants(
 ): boolean {
   const simplify = (list: typeof variants) => list.map(({ name, values }) => [name, values])
   return isSameText(simplify(variants), simplify(existing.variants))
-}
-
-/** Compares texts, or lists of them, as a cell would carry them: without invisible characters or outer spaces. */
-export function isSameText(a: unknown, b: unknown): boolean {
-  const serialize = (value: unknown) =>
-    JSON.stringify(value, (_, item) => (typeof item === 'string' ? toSingleLine(item) : item))
-  return serialize(a) === serialize(b)
 }

@@ -13,6 +13,7 @@ import { DetailsReader } from './details.ts'
 import { handleToListingId, ListingIdAllocator } from './ids.ts'
 import { readImageUrls } from './images.ts'
 import { type FileOption, missingValue, OptionReader } from './options.ts'
+import { readGaps } from './read-gaps.ts'
 import { ListingRemarks } from './remarks.ts'
 
 /** A row whose product passed validation. */
@@ -95,6 +96,7 @@ class ListingReader {
     const handle = handleToListingId(group.handle)
     const hasOwnHandle = handle !== '' && getOptionColumns(this.#table).length > 0
 
+    const gaps = readGaps(this.#table, group, options, rows.length)
     return this.#split(rows, options).map((part, index) => {
       const variants = part.map(toVariant)
       return {
@@ -113,19 +115,22 @@ class ListingReader {
         }),
         variants,
         imageUrls,
+        gaps,
       }
     })
   }
 
   #readTitle({ head, rows: allRows }: RowGroup, rows: readonly ValidRow[]): string {
-    const { format } = this.#table
+    const { format, columns } = this.#table
     const { name, title: productTitle = name } = (rows[0] as ValidRow).product
     const stated = allRows.map(row => row.get('listingTitle')).find(text => text !== '')
     const isPlatform = format === 'shopify' || format === 'woocommerce'
 
     const title = stated ?? (isPlatform ? head.get('title') : findSharedTitle(rows.map(({ row }) => row)))
     const hasLostItsProduct = format === 'shopify' ? title === '' : isVariationRow(head) && head.get('parent') !== ''
-    if (hasLostItsProduct) this.remarks.add(phrase("variants whose main product row isn't in the file"), head, name)
+    if (hasLostItsProduct && columns.title.length > 0) {
+      this.remarks.add(phrase("variants whose main product row isn't in the file"), head, name)
+    }
 
     return this.remarks.shorten(toSingleLine(title) || productTitle, maxNameLength, head)
   }
@@ -142,6 +147,9 @@ class ListingReader {
 
   /** Moves the variants that a listing can't hold into further listings, so that all of them stay on sale. */
   #split(rows: readonly ValidRow[], options: readonly FileOption[]): ValidRow[][] {
+    // A price list doesn't say how its rows belong together.
+    if (options.length === 0 && this.#table.columns.title.length === 0) return rows.map(row => [row])
+
     const combinations = new Set<string>()
     const parts: ValidRow[][] = []
     const duplicates: ValidRow[][] = []

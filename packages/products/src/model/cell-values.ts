@@ -59,3 +59,10 @@ export function joinWooCommerceList(items: readonly string[]): string {
   // The space keeps a backslash at the end of an item from escaping the comma after it.
   return items.map(item => item.replaceAll(',', '\\,').replace(/\\$/, '\\ ')).join(', ')
 }
+
+/** Compares texts, or lists of them, as a cell would carry them: without invisible characters or outer spaces. */
+export function isSameText(a: unknown, b: unknown): boolean {
+  const serialize = (value: unknown) =>
+    JSON.stringify(value, (_, item) => (typeof item === 'string' ? toSingleLine(item) : item))
+  return serialize(a) === serialize(b)
+}

@@ -19,6 +19,7 @@ export interface RawProduct {
   price: unknown
   /** The stock. If the file gives none, a new product gets the shop's default stock. */
   quantity: unknown
+  committed?: number
   /** How many units one customer may order. If this is undefined, there is no limit. */
   perCustomer: unknown
 }
@@ -28,6 +29,8 @@ export interface ImportedProduct {
   title?: string
   price: number
   quantity?: number
+  /** In a stock count, how much of `quantity` is in orders, which may be this shop's own. */
+  committed?: number
   perCustomer?: number
 }
 
@@ -80,7 +83,7 @@ export function isValidProduct(raw: RawProduct, decimals: number): boolean {
 }
 
 /** The result only matches its type if `findErrors` finds nothing. */
-function normalizeProduct({ name, title, price, quantity, perCustomer }: RawProduct): ImportedProduct {
+function normalizeProduct({ name, title, price, quantity, committed, perCustomer }: RawProduct): ImportedProduct {
   const product: ImportedProduct = {
     name: typeof name === 'string' ? normalizeProductName(name) : '',
     price: price as number,
@@ -89,6 +92,7 @@ function normalizeProduct({ name, title, price, quantity, perCustomer }: RawProd
   // A title from a spreadsheet cell may contain line breaks.
   if (title !== undefined) product.title = normalizeProductName(String(title).replaceAll(/\s+/g, ' '))
   if (quantity !== undefined) product.quantity = quantity as number
+  if (committed) product.committed = committed
   if (perCustomer !== undefined) product.perCustomer = perCustomer as number
 
   return product

@@ -12,6 +12,8 @@ const onHandPattern = /^onhand(?:current|new|noteditable)?$/
 /** In Shopify's inventory, the units on hand include those that are sold or set aside. */
 const withheldPattern = /^(?:committed|unavailable)(?:noteditable)?$/
 
+const shopifySuffixPattern = /\((?:not\s+editable|current|new)\)/i
+
 /** What Shopify's inventory has in the row of a location that doesn't carry the product. */
 export const notStockedPattern = /^not stocked$/i
 
@@ -60,12 +62,18 @@ export function mapInventoryColumns(table: MappedTable): void {
   if (filterByHeading(columns.quantity, headers, onHandPattern).length === 0) return
 
   columns.newQuantity = filterByHeading(findUnknownColumns(headers, mapping), headers, /^onhandnew$/)
-  if (isStockCount) columns.withheld = findWithheld(table)
+  if (!isStockCount) return
+
+  // Shopify's committed units are in Shopify's orders. A warehouse's may be in this shop's.
+  const isFromShopify = mapping.format === 'shopify' || headers.some(heading => shopifySuffixPattern.test(heading))
+  const withheld = findWithheld(table)
+  columns.committed = isFromShopify ? [] : filterByHeading(withheld, headers, /^committed/)
+  columns.withheld = withheld.filter(column => !columns.committed.includes(column))
 }
 
 export function findColumnWarnings(table: MappedTable): string[] {
   const checks = table.isStockCount
-    ? [checkWithheldUnits, checkWithheldText, checkOtherCounts, checkUnusedPrices]
+    ? [checkWithheldUnits, checkCommittedUnits, checkWithheldText, checkOtherCounts, checkUnusedPrices]
     : [checkWithheldUnits, checkOtherCounts, checkRememberedPrice]
   return checks.flatMap(check => check(table) ?? [])
 }
@@ -74,7 +82,7 @@ function checkWithheldUnits(table: MappedTable): string | null {
   const { columns } = table.mapping
   const isSubtracted = columns.withheld.length > 0
   const withheld = isSubtracted ? columns.withheld : findWithheld(table)
-  if (!withheld.some(column => getValues(table, column).some(text => parseWholeNumber(text) > 0))) return null
+  if (!hasUnits(table, withheld)) return null
 
   const filled = [...columns.newQuantity, ...columns.quantity].filter(column => holdsCount(table, column))
   const headings = getHeadings(table, filled)
@@ -85,10 +93,20 @@ function checkWithheldUnits(table: MappedTable): string | null {
   return phrase("{used} is taken as it is, and may include the units in {withheld}, which can't be sold", values)
 }
 
+function checkCommittedUnits(table: MappedTable): string | null {
+  const { committed, quantity } = table.mapping.columns
+  if (!hasUnits(table, committed)) return null
+
+  return phrase(
+    "the units in {committed} are subtracted from {used} only beyond those in this shop's open orders; if they are all another sales channel's orders, subtract them by hand and delete that column",
+    { committed: quoteValues(getHeadings(table, committed)), used: quoteValues(getHeadings(table, quantity)) },
+  )
+}
+
 function checkWithheldText(table: MappedTable): string | null {
   const meansNone = (text: string) => /^\p{Pd}+$/u.test(text) || notStockedPattern.test(text)
   const isUnreadable = (text: string) => Number.isNaN(parseWholeNumber(text)) && !meansNone(text)
-  const columns = table.mapping.columns.withheld.filter(column => getValues(table, column).some(isUnreadable))
+  const columns = getSubtracted(table).filter(column => getValues(table, column).some(isUnreadable))
   if (columns.length === 0) return null
 
   const texts = new Set(columns.flatMap(column => getValues(table, column).filter(isUnreadable)))
@@ -108,7 +126,7 @@ function checkOtherCounts(table: MappedTable): string | null {
   if (!table.isStockCount && !isRemembered && columns.newQuantity.length === 0) return null
 
   // After the subtraction, `On hand` equals `Available`, so that column needs no warning.
-  const isRemainder = (heading: string) => columns.withheld.length > 0 && /^available/i.test(heading)
+  const isRemainder = (heading: string) => getSubtracted(table).length > 0 && /^available/i.test(heading)
   // `On hand (new)` is named even if it's marked as not used, because an error in version 1.7 advised that choice.
   const unused = [...findUnknownColumns(headers, mapping), ...filterByHeading(ignoredColumns, headers, /^onhandnew$/)]
   const candidates = unused
@@ -162,6 +180,12 @@ function findWithheld(table: MappedTable): number[] {
 
 function filterByHeading(columns: readonly number[], headers: readonly string[], pattern: RegExp): number[] {
   return columns.filter(column => pattern.test(normalizeHeader(headers[column] ?? '')))
+}
+
+const getSubtracted = ({ mapping: { columns } }: MappedTable): number[] => [...columns.committed, ...columns.withheld]
+
+function hasUnits(table: MappedTable, columns: readonly number[]): boolean {
+  return columns.some(column => getValues(table, column).some(text => parseWholeNumber(text) > 0))
 }
 
 function holdsCount(table: MappedTable, column: number): boolean {

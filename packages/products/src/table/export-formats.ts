@@ -115,9 +115,10 @@ export const headerAliases = {
     'variantinventorypolicy continuesellingwhenoutofstock backordersallowed?',
     'lieferruckstandeerlaubt? ruckstandeerlaubt? permitirreservasdeproductosagotados? autoriserlescommandesdeproduitsenrupture? abilitagliordiniarretrati? nabestellingentoestaan? saopermitidasencomendas? permitirencomendaspendentes?',
   ],
-  // These two correct the quantity; see `count-columns.ts`.
+  // These correct the quantity; see `count-columns.ts`.
   newQuantity: [],
   withheld: [],
+  committed: [],
   quantity: [
     'onhandcurrent+onhandnew',
     'quantity qty stock instock onhand stocklevel stockquantity units menge anzahl bestand lager lagerbestand stuck stuckzahl quantite enstock cantidad existencias inventario quantita giacenza magazzino quantidade estoque aantal voorraad variantinventoryqty inventoryquantity quantityonhand qtyavailable quantiteenmain cantidadalamano verfugbaremenge vorhandenemenge',

@@ -20,13 +20,16 @@ type CellSource = (column: number) => string[]
 
 /** Warns of products that go on sale although the file may mean to hide them. */
 export function findVisibilityWarnings(table: ProductTable, rows: readonly SelectedRow[]): string[] {
-  if (table.format !== 'spreadsheet') return []
+  // Other systems have a `Handle` column too, but only Shopify's own export is sure to have no other status.
+  const isFromShopify = table.columns.available.length > 0 && table.columns.published.length > 0
+  if (table.format === 'shopify' ? isFromShopify : table.format !== 'spreadsheet') return []
 
   const answers = new AnswerReader(table)
   const published = rows.filter(({ isDraft }) => !isDraft)
   const getCells = (column: number) => published.map(({ row, group }) => answers.readCell(row, group, column))
 
-  return [...warnOfUnusedColumns(table, getCells), ...warnOfUnclearCells(table, published, getCells)]
+  const unclear = table.format === 'spreadsheet' ? warnOfUnclearCells(table, published, getCells) : []
+  return [...warnOfUnusedColumns(table, getCells), ...unclear]
 }
 
 function warnOfUnusedColumns(table: ProductTable, getCells: CellSource): string[] {

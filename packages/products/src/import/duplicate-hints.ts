@@ -45,3 +45,21 @@ export function findSkuHint(
     hint: formatColumnHint(headings, 'SKU'),
   })
 }
+
+/** The advice for each name whose rows are locations. Their stock isn't added up, since the shop may ship from one. */
+export function findLocationHints(
+  table: ProductTable,
+  products: readonly RawProduct[],
+  rows: readonly SelectedRow[],
+): Map<unknown, string> {
+  const places = [...findUnknownColumns(table.headers, table), ...table.ignoredColumns].filter(column =>
+    isPlaceHeading(table.headers[column] ?? ''),
+  )
+  const getPlace = ({ row }: SelectedRow) => places.map(row.getCell).join('\n')
+  const hint = phrase(
+    'these rows are locations, so keep the one that you ship from, or add up their quantities in one row if you ship from several',
+  )
+
+  const byName = [...Map.groupBy(rows, (_, index) => products[index]?.name)]
+  return new Map(byName.filter(([, group]) => new Set(group.map(getPlace)).size > 1).map(([name]) => [name, hint]))
+}

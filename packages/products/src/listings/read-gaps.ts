@@ -1,0 +1,67 @@
+import { listingFieldNames } from '@bazaar/contract/store/listing-rules'
+import { toSingleLine } from '../model/cell-values.ts'
+import type { ListingDetails, ListingGaps } from '../model/types.ts'
+import type { ProductField } from '../table/export-formats.ts'
+import { getHeaderNumber, getOptionColumns, type RowGroup } from '../table/groups.ts'
+import type { ProductTable } from '../table/table.ts'
+import type { FileOption } from './options.ts'
+
+const detailColumns: [keyof ListingDetails, ProductField[]][] = [
+  ['description', ['shortDescription', 'description', 'markdown']],
+  ['isDraft', ['draft', 'published']],
+  ...(['category', 'delivery', 'position', ...listingFieldNames] as const).map(
+    (field): [typeof field, ProductField[]] => [field, [field]],
+  ),
+]
+
+/** Bazaar's export fills these in the first row of each product with options, and in no other. */
+const firstRowFields = ['listingTitle', 'optionName', 'draft', 'delivery'] as const
+
+type FieldReader = (...fields: ProductField[]) => 'stated' | 'empty' | 'missing'
+
+export function readGaps(
+  table: ProductTable,
+  { rows }: RowGroup,
+  options: readonly FileOption[],
+  variantCount: number,
+): ListingGaps {
+  const { columns, headers } = table
+  const read: FieldReader = (...fields) => {
+    if (fields.every(field => columns[field].length === 0)) return 'missing'
+    return rows.some(row => fields.flatMap(row.getAll).some(text => text !== '')) ? 'stated' : 'empty'
+  }
+  const getHeading = (column: number) => toSingleLine(headers[column] ?? '')
+
+  return {
+    hasFirstRow: findFirstRow(table, read),
+    isLoneRow: variantCount === 1,
+    title: findTitleSource(table, read),
+    gallery: read('images'),
+    emptyFields: detailColumns.filter(([, fields]) => read(...fields) === 'empty').map(([field]) => field),
+    optionColumns: getOptionColumns(table).map(column => getHeaderNumber(headers, column) || getHeading(column)),
+    options: options.map(({ name, column = -1 }) => {
+      const number = getHeaderNumber(headers, column)
+      return { number, isNamed: number === 0 || name !== getHeading(column) }
+    }),
+    hasOrderColumns: columns.optionOrder.length >= options.length,
+  }
+}
+
+function findFirstRow({ format }: ProductTable, read: FieldReader): boolean | null {
+  if (format === 'woocommerce') return true
+  if (format === 'shopify') return read('title') === 'missing' ? null : read('title') === 'stated'
+
+  // A seller may fill or clear one or two of these cells by hand, in any row.
+  const count = (state: string) => firstRowFields.filter(field => read(field) === state).length
+  if (count('stated') > 2) return true
+  return count('empty') > 2 && read('optionName') !== 'stated' ? false : null
+}
+
+function findTitleSource({ format }: ProductTable, read: FieldReader): ListingGaps['title'] {
+  if (read('listingTitle') === 'stated') return 'stated'
+  if (read('title') !== 'stated') return 'missing'
+  if (format === 'shopify' || format === 'woocommerce') return 'stated'
+
+  // In an export without its `title` column, the SKUs under `name` are read as titles.
+  return read('listingTitle') === 'empty' && read('sku') === 'stated' ? 'empty' : 'derived'
+}

@@ -1,0 +1,138 @@
+import assert from 'node:assert/strict'
+import * as fc from 'fast-check'
+import t from 'tap'
+import { exportProductsCsv, openProductFile, planImport, readProducts } from '../src/index.ts'
+import { type Shop, shops, shopUrl } from './random-shops.ts'
+
+async function exportRows({ products, listings }: Shop) {
+  const csv = exportProductsCsv(products, 'spreadsheet', '.', { listings, shopUrl })
+  const { sheets } = await openProductFile(Buffer.from(csv), 'export.csv')
+  const [headers, ...rows] = sheets.find(({ separator }) => separator === ',').rows()
+  return rows.map(cells => Object.fromEntries(headers.map((header, column) => [header, cells[column]])))
+}
+
+async function planText(shop: Shop, text: string) {
+  const file = readProducts(await openProductFile(Buffer.from(text), 'edited.csv'), { includeDrafts: true })
+  const { isPriceList, listings: fileListings } = file
+  const plan = planImport(file.products, shop.products, { isPriceList, fileListings, shopListings: shop.listings })
+  return { ...plan, notes: file.notes }
+}
+
+function planRows(shop: Shop, rows, droppedColumns: string[] = []) {
+  const headers = Object.keys(rows[0]).filter(header => !droppedColumns.includes(header))
+  const table = [headers, ...rows.map(row => headers.map(header => row[header]))]
+  const lines = table.map(cells => cells.map(cell => `"${cell.replaceAll('"', '""')}"`).join())
+  return planText(shop, lines.join('\n'))
+}
+
+const ignoreOrder = ({ options, variants, ...rest }) => ({
+  ...rest,
+  options: options.map(({ name, values }) => [name, values.toSorted()]),
+  variants: Object.fromEntries(variants.map(({ name, values, image }) => [name, [values, image?.id ?? image]])),
+})
+
+t.test('any rows and columns of an export change only the edited prices', async t => {
+  const property = fc.asyncProperty(shops, fc.gen(), async (original, generate) => {
+    // Sellers archive variants, word their titles freely, and give two products the same one.
+    const retitle = title => generate(fc.constantFrom, title, title, title, 'Tee', title.replace(/^.*? - /, 'Tee - '))
+    const products = generate(fc.subarray, original.products, { minLength: Math.ceil(original.products.length / 2) })
+    const shop = { ...original, products: products.map(product => ({ ...product, title: retitle(product.title) })) }
+
+    const exported = await exportRows(shop)
+    const kept = generate(fc.shuffledSubarray, [...exported.keys()], { minLength: 1 })
+    const edited = generate(fc.subarray, kept)
+    const optional = Object.keys(exported[0]).filter(header => !['name', 'price'].includes(header))
+    const dropped = generate(fc.subarray, optional, { maxLength: generate(fc.constantFrom, 3, optional.length) })
+    const rows = kept.map(index => ({ ...exported[index], ...(edited.includes(index) && { price: '123456.78' }) }))
+
+    const plan = await planRows(shop, rows, dropped)
+    assert.deepEqual(
+      plan.changes,
+      edited.map(index => ({ name: shop.products[index].name, price: 123456.78 })),
+    )
+    for (const planned of plan.listings) {
+      const { id, title, options, variants } = shop.listings.find(({ id }) => id === planned.id) ?? planned
+      assert.deepEqual(ignoreOrder(planned), ignoreOrder({ id, isNew: false, title, options, variants }))
+    }
+  })
+  await t.resolves(fc.assert(property, { seed: 1, numRuns: 350, endOnFailure: true }))
+})
+
+const teeVariants = ['Red S', 'Red M', 'Blue S', 'Blue M'].map(name => ({ name, values: name.split(' ') }))
+const teeShop = {
+  products: teeVariants.map(({ name, values }) => ({
+    name,
+    title: `Tee - ${values.join(' / ')}`,
+    price: 30,
+    quantity: 5,
+  })),
+  listings: [
+    {
+      ...(await fc.sample(shops, { seed: 1, numRuns: 1 }))[0].listings[0],
+      id: 'tee',
+      title: 'Tour Tee',
+      description: 'Heavy cotton',
+      isDraft: true,
+      options: [
+        { name: 'Color', values: ['Red', 'Blue'] },
+        { name: 'Size', values: ['S', 'M'] },
+      ],
+      variants: teeVariants,
+      images: [{ id: 'front', url: 'images/front' }],
+    },
+  ],
+}
+const [redS, redM, blueS, blueM] = await exportRows(teeShop)
+const unchangedTee = {
+  id: 'tee',
+  isNew: false,
+  title: 'Tour Tee',
+  options: teeShop.listings[0].options,
+  variants: teeVariants,
+}
+
+t.test("an empty cell clears its field if the product's first row is in the file, in any position", async t => {
+  const { listings, warnings } = await planRows(teeShop, [blueM, { ...redS, 'description (Markdown)': '' }])
+  t.strictSame(listings, [{ ...unchangedTee, description: '' }])
+  t.strictSame(warnings, ['description cleared: "Tour Tee"'])
+})
+
+t.test('a cell that is filled in another row changes only its field', async t => {
+  const { listings } = await planRows(teeShop, [blueS, { ...blueM, draft: 'no', category: 'Sale' }])
+  t.strictSame(listings, [{ ...unchangedTee, isDraft: false, category: 'Sale' }])
+})
+
+t.test('a new row alone adds a variant and its image', async t => {
+  const url = 'https://photos.example/large.jpg'
+  const row = { ...blueM, name: 'Blue L', title: 'Tee - Blue / L', 'option 2 value': 'L', 'variant image URL': url }
+  t.strictSame((await planRows(teeShop, [row])).listings, [
+    {
+      ...unchangedTee,
+      options: [unchangedTee.options[0], { name: 'Size', values: ['S', 'M', 'L'] }],
+      variants: [...teeVariants, { name: 'Blue L', values: ['Blue', 'L'], image: { url } }],
+      images: [{ id: 'front' }, { url }],
+    },
+  ])
+})
+
+t.test('a price list keeps the page', async t => {
+  for (const text of [
+    'SKU,Price,Listing,Color,Size\nRed S,9,tee,Red,S\nRed M,9,tee,Red,M',
+    'Handle,Variant SKU,Variant Price\ntee,Red S,9\ntee,Red M,9',
+  ]) {
+    const { changes, listings, warnings, notes } = await planText(teeShop, text)
+    t.strictSame([changes.length, listings, warnings, notes], [2, [], [], []])
+  }
+})
+
+t.test('the plan warns of reordered options, a split product, and a missing option column', async t => {
+  const getWarnings = async (rows, dropped) => (await planRows(teeShop, rows, dropped)).warnings
+
+  t.strictSame(await getWarnings([redM, redS, blueM, blueS]), ['options reordered: "Tour Tee" ("M", "S")'])
+  t.strictSame(await getWarnings([redS, { ...blueS, listing: 'blue-tee' }]), [
+    'split into separate products: "Tour Tee"',
+  ])
+  t.strictSame(await getWarnings([redS, blueS], ['option 1 value']), [
+    'options and variants left as they are, because the file lacks a column for one option: "Tour Tee"',
+  ])
+})
