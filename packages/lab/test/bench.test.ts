@@ -20,7 +20,7 @@ import {
 import { type GrowthResult, measureCatchUp, measureRestart } from '../src/bench/growth/growth.ts'
 import { type LinePlot, renderLinePlotSvg } from '../src/bench/line-plot.ts'
 import type { LoadGenerator } from '../src/bench/load-generator.ts'
-import { loadPngRenderer } from '../src/bench/report.ts'
+import { latencyStatistics, loadPngRenderer } from '../src/bench/report.ts'
 import { ChaosHistory } from '../src/chaos/chaos-history.ts'
 import { parseChaosOptions } from '../src/chaos/chaos-options.ts'
 import type { EvaluationResult } from '../src/evaluation/evaluation-benchmarks.ts'
@@ -498,6 +498,18 @@ t.test('the CSV has a column for each statistic and a row for each run', async t
   for (const line of lines) t.equal(line.split(',').length, header?.split(',').length)
 })
 
+t.test('a new statistic reaches the CSV, after the released columns', async t => {
+  const run = buildRun(0.2, 'on', 1, 1)
+  const [header, row] = formatBenchmarkCsv({ ...example, runs: [run] }).split('\n')
+
+  latencyStatistics.splice(4, 0, 'p90')
+  t.teardown(() => latencyStatistics.splice(4, 1))
+  t.equal(
+    formatBenchmarkCsv({ ...example, runs: [{ ...run, order: { ...run.order, p90: 7 } }] }),
+    `${header},lookup_p90,order_p90,lookupAndOrder_p90\n${row},,7,\n`,
+  )
+})
+
 t.test('the plot labels its axes with units, has a legend, and supports dark mode', async t => {
   const svg = renderLinePlotSvg(buildBenchmarkPlot(example))
   const texts = [...svg.matchAll(/<text[^>]*>([^<]+)<\/text>/g)].map(([, text]) => text)
@@ -804,7 +816,7 @@ t.test('the evaluation reports everything that went wrong', async t => {
   t.match(text, /^\| 0\.8 \| 1\.62 ± 0\.010 \| – \| – \|$/m, 'the unreliable run has no value in the table')
   t.match(text, /Warning: other programs used 40%/)
   t.match(text, /did \*\*not\*\* match those of a least recently used/)
-  t.match(text, /notice a crash\?\n\n\*\*Yes\.\*\*/)
+  t.match(text, /notice a replica's crash\?\n\n\*\*Yes\.\*\*/)
   t.match(text, /SIGKILL 3 times .* 80\.0 ms at most\. After 1 kill, \*\*no further order\*\* was confirmed\./)
   t.match(text, /11,111 were lost.* \*\*different\*\*.* \*\*not\*\* linearizable/)
 })

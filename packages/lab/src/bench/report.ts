@@ -51,15 +51,26 @@ export async function writeLabReport(
 
 type LatencyStats = LatencySummary & Partial<LoadStats>
 
+/** The heading of each latency statistic. The text report and the CSV both have a column for each. */
+const latencyHeadings: Record<keyof LatencySummary, string> = {
+  count: 'n',
+  mean: 'average',
+  ci95: '± 95%',
+  p50: 'p50',
+  p99: 'p99',
+  max: 'max',
+}
+export const latencyStatistics = Object.keys(latencyHeadings) as (keyof LatencySummary)[]
+
+type LatencyColumn = readonly [heading: string, format: (stats: LatencyStats) => string | null]
+
 /** The columns of a latency table. A column is left out if `format` returns null for every row. */
-const latencyColumns: readonly (readonly [heading: string, format: (stats: LatencyStats) => string | null])[] = [
-  ['n', ({ count }) => formatCount(count)],
+const latencyColumns: readonly LatencyColumn[] = [
+  [latencyHeadings.count, ({ count }) => formatCount(count)],
   ['per second', ({ perSecond }) => (perSecond ? formatCount(perSecond) : null)],
-  ['average', ({ mean }) => formatMs(mean)],
-  ['± 95%', ({ ci95 }) => formatMs(ci95)],
-  ['p50', ({ p50 }) => formatMs(p50)],
-  ['p99', ({ p99 }) => formatMs(p99)],
-  ['max', ({ max }) => formatMs(max)],
+  ...latencyStatistics
+    .filter(name => name !== 'count')
+    .map((name): LatencyColumn => [latencyHeadings[name], stats => formatMs(stats[name])]),
   ['CPU', ({ cpuMs }) => (cpuMs ? formatMs(cpuMs) : null)],
   ['client CPU', ({ cpuMs, clientCpuMs }) => (cpuMs ? formatMs(clientCpuMs ?? null) : null)],
 ]

@@ -35,7 +35,7 @@ export function renderEvaluationMarkdown(evaluation: EvaluationResult): string {
     ...renderLatency(evaluation.benchmark, 2 * evaluation.limits.seconds),
     '## What does the cache save?',
     ...renderCache(evaluation),
-    '## Do clients notice a crash?',
+    "## Do clients notice a replica's crash?",
     ...renderFailover(evaluation.failover),
     '## Compared with PostgreSQL',
     ...renderComparisonSections(evaluation.comparison),

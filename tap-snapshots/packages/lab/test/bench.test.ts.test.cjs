@@ -121,7 +121,7 @@ The last column above shows the share of the time that the cache saved. It serve
 
 \`./bin/bazaar bench --replacement\` traces a cache that holds only 1 of the products. Its hits and misses matched those of a least recently used (LRU) cache.
 
-## Do clients notice a crash?
+## Do clients notice a replica's crash?
 
 Only as a delay. The frontend retries an order while the replicas elect a new leader.
 

@@ -9,7 +9,7 @@ import {
 } from '@bazaar/terminal'
 import { maxTimerDelayMs } from '../../workload/pacing.ts'
 import { formatUnclearNote } from '../../workload/statistics.ts'
-import { createLabReport, formatLatencyTable, type LabReport } from '../report.ts'
+import { createLabReport, formatLatencyTable, type LabReport, latencyStatistics } from '../report.ts'
 import { formatSystemInfo } from '../system-info.ts'
 import type { BenchmarkResult, BenchmarkRun } from './benchmark.ts'
 
@@ -24,6 +24,31 @@ export const originalReportMs: Readonly<Record<number, number>> = {
 
 /** A run is left out of comparisons if more than this share of its iterations fail or find the product sold out. */
 const maxFailureShare = 0.01
+
+interface RunFigure {
+  name: { [Name in keyof BenchmarkRun]: BenchmarkRun[Name] extends number | null ? Name : never }[keyof BenchmarkRun]
+  heading: string
+  format?: (value: number) => string
+  isOpenLoopOnly?: true
+}
+
+/** A run's figures besides its latencies. The text report and the CSV both have a column for each. */
+const runFigures: readonly RunFigure[] = [
+  { name: 'perSecond', heading: 'requests/s', format: rate => (rate < 10 ? formatRate(rate) : formatCount(rate)) },
+  { name: 'cacheHitRatio', heading: 'hits', format: formatPercent },
+  { name: 'refused', heading: 'rejected' },
+  { name: 'soldOut', heading: 'sold out' },
+  { name: 'errors', heading: 'errors' },
+  { name: 'lateStarts', heading: 'late', isOpenLoopOnly: true },
+  { name: 'missedStarts', heading: 'missed', isOpenLoopOnly: true },
+]
+
+/** Scripts read the CSV by position, so any other column comes after these. */
+const releasedCsvHeader =
+  'p,cache,clients,iterations,lookup_count,lookup_mean,lookup_ci95,lookup_p50,lookup_p99,lookup_max,' +
+  'order_count,order_mean,order_ci95,order_p50,order_p99,order_max,lookupAndOrder_count,lookupAndOrder_mean,' +
+  'lookupAndOrder_ci95,lookupAndOrder_p50,lookupAndOrder_p99,lookupAndOrder_max,' +
+  'perSecond,cacheHitRatio,refused,soldOut,errors,lateStarts,missedStarts'
 
 export function buildBenchmarkReport(result: BenchmarkResult): LabReport {
   const { disturbance, ratePerSecond } = result
@@ -111,18 +136,14 @@ function collectFailures({ runs, warmUp, verified, stock, incomplete, leftExtraS
 }
 
 function formatCountsTable(runs: readonly BenchmarkRun[], isOpenLoop: boolean): string {
-  const headings = ['p', alignLeft('cache'), 'requests/s', 'hits', 'rejected', 'sold out', 'errors']
-  if (isOpenLoop) headings.push('late', 'missed')
+  const figures = runFigures.filter(({ isOpenLoopOnly }) => isOpenLoop || !isOpenLoopOnly)
+  const rows = runs.map(run => [
+    String(run.p),
+    run.cache,
+    ...figures.map(({ name, format = formatCount }) => (run[name] === null ? '–' : format(run[name]))),
+  ])
 
-  const rows = runs.map(run => {
-    const rate = run.perSecond < 10 ? formatRate(run.perSecond) : formatCount(run.perSecond)
-    const counts = [run.refused, run.soldOut, run.errors]
-    if (isOpenLoop) counts.push(run.lateStarts, run.missedStarts)
-
-    return [String(run.p), run.cache, rate, formatPercent(run.cacheHitRatio), ...counts.map(formatCount)]
-  })
-
-  return formatTextTable(headings, rows)
+  return formatTextTable(['p', alignLeft('cache'), ...figures.map(({ heading }) => heading)], rows)
 }
 
 /** True if so many iterations failed or found no stock that the run's mean latency is misleading. */
@@ -205,19 +226,17 @@ function getIterationsPerClient({ iterations, clients }: BenchmarkRun): number {
 }
 
 export function formatBenchmarkCsv({ runs }: BenchmarkResult): string {
-  const requests = ['lookup', 'order', 'lookupAndOrder'] as const
-  const statistics = ['count', 'mean', 'ci95', 'p50', 'p99', 'max'] as const
-  const totals = ['perSecond', 'cacheHitRatio', 'refused', 'soldOut', 'errors', 'lateStarts', 'missedStarts'] as const
-
-  const latencyColumns = requests.flatMap(request => statistics.map(statistic => `${request}_${statistic}`))
-  const header = ['p', 'cache', 'clients', 'iterations', ...latencyColumns, ...totals]
-
-  const rows = runs.map(run => {
-    const latencies = requests.flatMap(request => statistics.map(statistic => run[request][statistic]))
-    const values = [...latencies, ...totals.map(column => run[column])]
-    const cells = values.map(value => (value === null ? '' : roundDeep(value)))
-    return [run.p, run.cache, run.clients, getIterationsPerClient(run), ...cells]
-  })
-
+  const records = runs.map(getCsvCells)
+  const header = [...new Set([...releasedCsvHeader.split(','), ...records.flatMap(Object.keys)])]
+  const rows = records.map(cells => header.map(column => cells[column] ?? ''))
   return [header, ...rows].map(row => `${row.join(',')}\n`).join('')
+}
+
+function getCsvCells(run: BenchmarkRun): Record<string, string | number | null> {
+  const { p, cache, clients } = run
+  const latencies = (['lookup', 'order', 'lookupAndOrder'] as const).flatMap(request =>
+    latencyStatistics.map(statistic => [`${request}_${statistic}`, run[request][statistic]]),
+  )
+  const figures = Object.fromEntries([...latencies, ...runFigures.map(({ name }) => [name, run[name]])])
+  return { p, cache, clients, iterations: getIterationsPerClient(run), ...roundDeep(figures) }
 }
