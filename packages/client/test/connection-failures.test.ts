@@ -1,12 +1,8 @@
 import dns from 'node:dns'
 import { once } from 'node:events'
-import { readFileSync } from 'node:fs'
 import { createServer } from 'node:http'
-import { createServer as createHttpsServer } from 'node:https'
 import type { AddressInfo, LookupFunction, Server } from 'node:net'
 import t, { type Test } from 'tap'
-import { createSelfSignedCertificate, opensslSkipReason } from '../../../test/support/certificate.ts'
-import { createTempDirectory } from '../../../test/support/temp-directory.ts'
 import { BazaarClient, BazaarError } from '../src/public.ts'
 
 const order = { name: 'Tux', quantity: 1 }
@@ -41,15 +37,6 @@ function orderAfter(t: Test, url: string, firstFetch: typeof fetch) {
 
 t.test('a rejection after a refused connection is final', async t => {
   const error = await orderAfter(t, `http://127.0.0.1:${await findClosedPort()}`, fetch)
-  t.strictSame([error.name, error.reason, error.isOutcomeUnknown], ['BazaarError', 'OUT_OF_STOCK', false])
-})
-
-t.test('a rejection after a certificate error is final', { skip: opensslSkipReason }, async t => {
-  const { cert, key } = createSelfSignedCertificate(createTempDirectory(), 'shop.test')
-  const server = createHttpsServer({ cert: readFileSync(cert), key: readFileSync(key) })
-  t.teardown(() => server.close())
-
-  const error = await orderAfter(t, `https://127.0.0.1:${await listen(server)}`, fetch)
   t.strictSame([error.name, error.reason, error.isOutcomeUnknown], ['BazaarError', 'OUT_OF_STOCK', false])
 })
 

@@ -1,5 +1,4 @@
 import { execFileSync } from 'node:child_process'
-import { once } from 'node:events'
 import { closeSync, constants, openSync, readSync, writeSync } from 'node:fs'
 import { Socket } from 'node:net'
 import { join } from 'node:path'
@@ -39,7 +38,8 @@ t.test('at most 100,000 lines wait for a stalled reader, and a warning takes the
   const reader = new Socket({ fd: readFd, writable: false }).on('data', chunk => (received += chunk))
   await waitFor('the last line', () => received.endsWith(line(102_001)))
   closeSync(writeFd)
-  await once(reader, 'close')
+  // On macOS, a named pipe's reader isn't told that the writer has closed.
+  reader.destroy()
 
   const lines = received.trim().split('\n')
   t.equal(lines.length, 100_002)
