@@ -19,9 +19,19 @@ unlock() {
 
 # A lock for systems without flock, such as macOS: a symlink to the holder's PID, removed if that process is dead.
 lock_with_symlink() {
+  announced=
   until ln -s "$$" "$state_dir/owner" 2>/dev/null; do
     owner=$(readlink "$state_dir/owner" || echo)
-    if [ -n "$owner" ] && ! kill -0 "$owner" 2>/dev/null; then rm -f "$state_dir/owner"; else sleep 1; fi
+    if [ -n "$owner" ] && ! kill -0 "$owner" 2>/dev/null; then
+      rm -f "$state_dir/owner"
+      continue
+    fi
+
+    # After a crash, an unrelated process may have the holder's PID. Only the user can tell.
+    [ -n "$announced" ] || echo "bazaar: waiting for process $owner to finish installing or building;" \
+      "if it isn't bazaar, delete $state_dir/owner" >&2
+    announced=1
+    sleep 1
   done
 }
 
