@@ -5,7 +5,11 @@ import { encodeLogLine } from '@bazaar/contract'
 import { ConfigError } from '@bazaar/service'
 import t, { type Test } from 'tap'
 import { createTempDirectory } from '../../../../test/support/temp-directory.ts'
-import { missingShopError } from '../../src/postgres-log/database/errors.ts'
+import {
+  getConnectionErrorCode,
+  isPermanentDatabaseError,
+  missingShopError,
+} from '../../src/postgres-log/database/errors.ts'
 import { PostgresSession } from '../../src/postgres-log/database/session.ts'
 import { createSqlError, MockSession } from '../fixtures/mock-session.ts'
 import { startMember } from '../fixtures/postgres-member.ts'
@@ -40,4 +44,12 @@ t.test('a new replica starts no shop in an empty database if another replica has
   writeFileSync(join(directory, 'order-3/copy.jsonl'), encodeLogLine(1, 1, null))
   const warning = await start(t, async () => new MockSession().asSession(), directory)
   t.equal(warning, `the database is unavailable: ${missingShopError.message}`)
+})
+
+t.test("PgBouncer's rejections are final, but its passing errors aren't", async t => {
+  const isFinal = (message: string) =>
+    isPermanentDatabaseError({ code: getConnectionErrorCode({ message, code: '08P01' }) })
+  const rejections = ['SASL authentication failed', 'password authentication failed', 'no such database: shopp']
+  const passing = ['query_wait_timeout', 'no more connections allowed (max_client_conn)', 'server conn crashed?']
+  t.strictSame([...rejections, ...passing].filter(isFinal), rejections)
 })

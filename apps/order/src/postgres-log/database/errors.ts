@@ -2,9 +2,11 @@
 export type DatabaseError = Error & { readonly code?: string | undefined }
 
 const sqlState = {
+  protocolViolation: '08P01',
   uniqueViolation: '23505',
   readOnlyTransaction: '25006',
   invalidStatementName: '26000',
+  invalidLogin: '28000',
   unknownDatabase: '3D000',
   insufficientPrivilege: '42501',
   duplicatePreparedStatement: '42P05',
@@ -15,6 +17,9 @@ const sqlState = {
 
 /** SQLSTATE class 28: the login was rejected. */
 const authorizationErrorPattern = /^28...$/
+
+/** PgBouncer gives all of its errors one code, even passing ones, so only the message shows a rejected login. */
+const poolerRejectionPattern = /^(?:\S+ authentication failed|no such (?:database|user))/
 
 /**
  * Pairs of a pattern for TLS error codes and the explanation to show for them. The first pattern that matches is used.
@@ -90,6 +95,7 @@ export const partialShopError = createDatabaseError(
  */
 export function getConnectionErrorCode({ code, syscall, message }: NodeJS.ErrnoException): string | undefined {
   if (syscall === 'open') return 'TLS_FILE'
+  if (code === sqlState.protocolViolation && poolerRejectionPattern.test(message)) return sqlState.invalidLogin
   return message.includes('does not support SSL') ? 'NO_TLS' : code
 }
 
