@@ -191,6 +191,11 @@ t.test('mail to another computer needs TLS, with or without a login', async t =>
   t.hasStrict(getOptions({ port: 25, user: 'a', password: 'b' }), { requireTLS: true, auth: { user: 'a', pass: 'b' } })
   t.hasStrict(getOptions({ port: 465 }), { secure: true })
   t.hasStrict(getOptions({ port: 2465 }), { secure: true })
+  for (const port of [443, 8465]) {
+    t.hasStrict(getOptions({ host: 'mail-eu.SMTP2GO.com', port }), { secure: true })
+    t.hasStrict(getOptions({ port }), { secure: false, requireTLS: true })
+  }
+  t.hasStrict(getOptions({ host: 'mail.smtp2go.com', port: 2525 }), { secure: false, requireTLS: true })
   t.hasStrict(getOptions({ host: 'localhost' }), { requireTLS: false, tls: { rejectUnauthorized: false } })
   t.hasStrict(getOptions({ host: 'localhost', port: 465 }), { secure: true, tls: undefined })
   t.hasStrict(getOptions({}), { disableFileAccess: true, disableUrlAccess: true })

@@ -18,6 +18,11 @@ export const interactiveReplyTimeoutMs = 45_000
 
 /** On these ports, a connection starts with TLS. Amazon SES offers 2465 for hosts that block 465. */
 const implicitTlsPorts = new Set([465, 2465])
+
+/** SMTP2GO has two more. Other servers may use STARTTLS there. */
+const smtp2goTlsPorts = new Set([443, 8465])
+const smtp2goHostPattern = /(?:^|\.)smtp2go\.com\.?$/i
+
 const defaultPort = 587
 
 /** Creates an SMTP client for the owner's mail server. It requires TLS unless the server is on this machine. */
@@ -26,7 +31,7 @@ export function createSmtpTransport(
   replyTimeoutMs = backgroundReplyTimeoutMs,
 ): Transporter {
   const isLocal = isLocalMachineAddress(host)
-  const hasImplicitTls = implicitTlsPorts.has(port)
+  const hasImplicitTls = implicitTlsPorts.has(port) || (smtp2goTlsPorts.has(port) && smtp2goHostPattern.test(host))
   const allowsPlainText = isLocal && !hasImplicitTls
 
   return createTransport({
