@@ -61,6 +61,12 @@ for (const [program, file] of [
 const prometheusSkipReason = spawnSync('prometheus', ['--version']).error !== undefined && 'prometheus is not installed'
 const { panels } = JSON.parse(readFileSync(join(root, 'docs/grafana.json'), 'utf8')) as Dashboard
 
+t.test('no tile of the dashboard is green without data', async t => {
+  for (const { title, fieldConfig } of panels.filter(({ type }) => type === 'stat')) {
+    t.equal(fieldConfig.defaults.thresholds.steps[0].color, 'red', title)
+  }
+})
+
 t.test('Prometheus scrapes the metrics and alerts when a replica is down', { skip: prometheusSkipReason }, async t => {
   const rulesPath = join(root, 'docs/prometheus-rules.yml')
   const ruleTestFiles = ['alert-rules-test.yml', 'alert-rules-servers-test.yml', 'alert-rules-days-test.yml']
