@@ -20,14 +20,14 @@ export interface StoredToken {
   old?: { digest: string; until: number }
   /** True if this record holds the permissions of a staff member, who signs in with a link instead of this token. */
   isPerson?: true
-  /** A rotated token's first `digest`. */
+  /** Rotating a token changes its `digest`. This keeps the original one, which identifies the token. */
   firstDigest?: string
 }
 
 /** A change that has yet to reach the records. It has its own file, so that a stale `tokens.json` can't undo it. */
 export type TokenChange =
   | { readonly type: 'add'; readonly token: StoredToken }
-  /** With `isUndo`, it spares another token that has the name by now. */
+  /** `isUndo` takes back a failed `add`. If another token has the name by then, that one stays. */
   | { readonly type: 'remove'; readonly token: StoredToken; readonly isUndo?: true }
   | { readonly type: 'renew'; readonly token: StoredToken; readonly previousDigest: string }
 

@@ -118,7 +118,7 @@ async function findLastOrder(handle: FileHandle): Promise<NewOrderEntry | null> 
     }
     if (lastOrder !== null) return lastOrder
 
-    // The chunks overlap, so that the line that this one has cut is whole in the next.
+    // A chunk may start in the middle of a line. The next chunk overlaps it, so that it has that whole line.
     end = end > readBackwardBytes ? end - readBackwardBytes + maxLogLineBytes : 0
   }
 

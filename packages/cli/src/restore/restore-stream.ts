@@ -24,7 +24,7 @@ export interface RestoreRequest {
   readonly archive: { readonly since: string; readonly file: string } | null
 }
 
-/** What `streamBackup` has found out, and what it leaves to be done in the data directory. */
+/** The result of `streamBackup`. The caller needs it to finish the restore, by writing the data directory's files. */
 export interface RestoredBackup {
   readonly messages: string[]
   readonly trailer: BackupTrailer

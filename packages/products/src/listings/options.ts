@@ -13,7 +13,7 @@ export const missingValue = '–'
 
 export interface FileOption {
   name: string
-  /** The order of the values, if the file states one. Otherwise, the order of the rows counts. */
+  /** Some files list an option's values in display order. If this is empty, they're shown in the order of the rows. */
   order: string[]
   values: Map<ProductRow, string>
   /** The column with its values. A combined option has none. */

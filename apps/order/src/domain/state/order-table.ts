@@ -99,7 +99,8 @@ export class OrderTable {
     if (previousState === null) this.searchIndex.addOrder(entry)
     this.storeOrders.apply(entry, previousState === null)
 
-    // Log format 2 doesn't repeat `paid`. It also can't change a canceled order, so the previous state tells.
+    // In log format 2, a change to a paid order lacks `paid`. That format never changes a canceled order, so an order
+    // was paid exactly if its previous state is `placed`.
     this.flags.apply(row, entry, previousState === 'placed')
     if (state === 'held') this.reservations.add(number, entry.until)
 

@@ -35,7 +35,7 @@ export const OrderLineItems = ({ order, removed }: { order: OrderDetails; remove
   </>
 )
 
-export function describeLine(line: OrderLine, removed: number): string {
+function describeLine(line: OrderLine, removed: number): string {
   const { quantity, returned } = line
   const details = [
     getDisplayedSku(line),

@@ -12,7 +12,7 @@ interface SkuTotal {
   amount: number
 }
 
-/** For a product with variants, this is their subtotal, and `name` is the first one's. */
+/** A product's sales. If it has variants, the figures are their sums, and `name` is the SKU of the first variant. */
 export interface ProductTotal extends SkuTotal {
   variants: SkuTotal[]
 }
