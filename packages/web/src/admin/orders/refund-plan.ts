@@ -125,12 +125,15 @@ const isWholeOrderMeant = (order: OrderDetails): boolean =>
 /**
  * An order that is owed a refund starts with just that. Others start with everything only if that's evidently meant.
  */
+export function startsWithEverything(order: OrderDetails): boolean {
+  // With several products, the refund is often for just one, and a full one would cancel the others too.
+  const isEvident = isWholeOrderMeant(order) && (selectAllItems(order).size <= 1 || hasOpenWithdrawal(order))
+  return getOwedAmount(order) === 0 && isEvident
+}
+
 export function getDefaultSelection(order: OrderDetails): RefundSelection {
   const allItems = selectAllItems(order)
-
-  // With several products, the refund is often for just one, and a full one would cancel the others too.
-  const isEvident = isWholeOrderMeant(order) && (allItems.size <= 1 || hasOpenWithdrawal(order))
-  if (getOwedAmount(order) === 0 && isEvident) return { quantities: allItems, includesShipping: true }
+  if (startsWithEverything(order)) return { quantities: allItems, includesShipping: true }
 
   // A customer who has withdrawn and returned everything is owed their shipping too.
   return { quantities: new Map(), includesShipping: hasOpenWithdrawal(order) && allItems.size === 0 }
