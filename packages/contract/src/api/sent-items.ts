@@ -66,7 +66,7 @@ function listLinks<Sender extends Order>(order: Sender) {
 
 /** A replacement's return is recorded on it for the stock, and on the original for the money. It must count once. */
 function matchReturns([own, ...replacements]: SentItem[]): void {
-  if (own === undefined) return
+  if (own === undefined || own.order.replaces) return
 
   let unmatched = own.order.state === 'cancelled' ? own.line.quantity : own.line.returned
   for (const item of replacements.filter(({ isSettled }) => !isSettled)) {
