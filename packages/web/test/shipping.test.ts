@@ -20,7 +20,7 @@ t.test('tracking is promised for an online order, but not for one from the Regis
   t.equal(willCustomerSeeTracking(createOrder()), false)
 })
 
-t.test('tracking is promised for a replacement only if its shipping email is still to come', async t => {
+t.test('tracking is promised for a replacement of an online order, even without an email', async t => {
   const isPromised = (original: object, replacement: object = {}) => {
     cacheOrders([createOrder({ number: 3, ...original })])
     return willCustomerSeeTracking(createOrder({ key: 'page-replace-3-abc123', reference: 'R-3', ...replacement }))
@@ -29,11 +29,11 @@ t.test('tracking is promised for a replacement only if its shipping email is sti
   t.equal(isPromised(online), true)
   t.equal(isPromised({ key: 'page-1' }), false)
   t.equal(isPromised(online, { reference: undefined }), false, "a guest's order with such a key")
-  t.equal(isPromised(online, { packed: true }), false)
-  t.equal(isPromised(online, { buyer: { ...buyer, email: null } }), false)
+  t.equal(isPromised(online, { packed: true }), true)
+  t.equal(isPromised(online, { buyer: { ...buyer, email: null } }), true)
 
   openAdmin({ sendsEmail: false })
-  t.equal(isPromised(online), false)
+  t.equal(isPromised(online), true)
 })
 
 t.test('a label can be scanned for a second order to the same recipient', async t => {

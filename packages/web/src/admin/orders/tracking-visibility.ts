@@ -1,16 +1,7 @@
 import type { OrderWithBuyer } from '@bazaar/contract'
-import { shopInfo } from '../state/shop-info.ts'
 import { getCachedOriginal } from './order-cache.ts'
 
-/**
- * Whether a tracking number that is saved now reaches the customer. An online order shows it on its order page. A
- * replacement for one has only its shipping email, which is sent once. Other orders have neither.
- */
+/** Only an online order has a page for the customer. It also shows the tracking of the order's replacements. */
 export function willCustomerSeeTracking(order: OrderWithBuyer): boolean {
-  if (order.payment !== undefined) return true
-
-  const sendsEmail = shopInfo.value?.sendsEmail && !shopInfo.value.isPaused
-  if (order.packed || !order.buyer?.email || !sendsEmail) return false
-
-  return getCachedOriginal(order)?.payment !== undefined
+  return (getCachedOriginal(order) ?? order).payment !== undefined
 }
