@@ -119,6 +119,17 @@ t.test("that order's changes are listed and streamed as events", async t => {
   assertShape(t, await readFirst(client.streamProductEvents({ after: 0 })), { name: String, position: Number })
 })
 
+t.test('a shipped item is replaced', async t => {
+  const { number } = await client.placeOrder({ name: 'Tux', quantity: 1, packed: true })
+  await client.updateBuyer(number, {
+    address: { line1: 'Elm 1', postal_code: '01067', city: 'Dresden', country: 'DE' },
+  })
+
+  const item = { from: number, sku: 'Tux' }
+  const { replaces } = await client.createReplacement(number, { lines: [{ name: 'Tux', quantity: 1, ...item }] })
+  t.strictSame(replaces, { order: number, items: [{ ...item, back: 0 }] })
+})
+
 t.test('a list of orders continues in the direction that it started in', async t => {
   const numbers: number[] = []
   while (numbers.length < 3) numbers.push((await client.placeOrder({ name: 'Fox', quantity: 1 })).number)

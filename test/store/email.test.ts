@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto'
 import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { OrderEmail } from '@bazaar/contract'
@@ -251,13 +252,14 @@ t.test('a buyer hears of a cancellation while its refund is pending', async t =>
   t.match((await waitForEmail('pending@example.org', /was canceled/)).text, 'A refund of €10.00 is being processed.')
 })
 
+const newAddress = { line1: 'Neue Straße 5', postal_code: '04109', city: 'Leipzig', country: 'DE' }
+
 /** Places an order outside the online store, gives it a buyer, and ships it. */
 async function shipNewOrder(key: string, email: string, body: object, headers?: RequestHeaders): Promise<number> {
   const { number } = await store.requestOrThrow('POST', '/orders', body, { 'idempotency-key': key, ...headers })
-  const address = { line1: 'Neue Straße 5', postal_code: '04109', city: 'Leipzig', country: 'DE' }
   const tracking = { carrier: 'DHL', number: 'SECOND2' }
 
-  await store.requestOrThrow('PUT', `/orders/${number}/address`, { name: 'Mara', email, address })
+  await store.requestOrThrow('PUT', `/orders/${number}/address`, { name: 'Mara', email, address: newAddress })
   await store.requestOrThrow('PATCH', `/orders/${number}`, { packed: false })
   await store.requestOrThrow('PATCH', `/orders/${number}`, { packed: true, tracking })
   return number
@@ -265,41 +267,64 @@ async function shipNewOrder(key: string, email: string, body: object, headers?: 
 
 const freeCart = { lines: cart.lines.map(line => ({ ...line, price: 0 })), keepPrices: true, packed: false }
 
-t.test("a replacement gets one shipping email, in the original's language and with its number", async t => {
-  const to = 'broken@example.org'
-  const { number: original, page } = await buy(store, stripe, { ...cart, language: 'de' }, { email: to })
-  await store.requestOrThrow('PATCH', `/orders/${original}`, { packed: true })
-  const staff = bearer(await store.addToken('packer'))
-  const number = await shipNewOrder(`page-replace-${original}-a`, to, freeCart, staff)
-  const change = (body: object) => store.requestOrThrow('PATCH', `/orders/${number}`, body)
+function shipLegacyReplacement(original: number, email: string, headers?: RequestHeaders): Promise<number> {
+  return shipNewOrder(
+    `page-replace-${original}-${randomUUID()}`,
+    email,
+    { ...freeCart, reference: `R-${original}` },
+    headers,
+  )
+}
 
-  await waitForOutbox(number, 'shipped queued')
-  await change({ packed: false })
-  await waitForOutbox(number, '')
-  await change({ packed: true, tracking: { carrier: 'DHL', number: 'THIRD3' } })
-  advanceMinutes(1)
-  await waitForOutbox(number, 'shipped sent')
-  await waitForOutbox(original, 'confirmation sent, shipped sent')
+/** Corrects the original's address while the replacement waits. */
+async function shipReplacement(original: number, email: string, headers?: RequestHeaders): Promise<number> {
+  const lines = cart.lines.map(line => ({ ...line, from: original, sku: line.name }))
+  const { number } = await store.requestOrThrow('POST', `/orders/${original}/replacements`, { lines }, headers)
+  await store.requestOrThrow('PUT', `/orders/${original}/address`, { email, address: newAddress })
+  await store.requestOrThrow('PATCH', `/orders/${number}`, { packed: true })
+  return number
+}
 
-  const { subject, text, html } = await waitForEmail(to, /Ersatzlieferung/)
-  t.equal(subject, `Ihre Ersatzlieferung wurde versandt (Nr. ${original})`)
-  t.match(text, new RegExp(`zu Ihrer Bestellung Nr. ${original} .*THIRD3.*${title}.*04109 Leipzig`, 's'))
-  assertShape(t, text.match(/https?:\S+/g), [/dhl.*THIRD3/])
-  t.notMatch(html, page)
-  t.hasStrict(await store.requestOrThrow('GET', `/orders/${number}/emails/shipped`), { subject })
-  t.equal((await store.request('GET', `/orders/${number}/emails/confirmation`)).status, 404)
-  t.equal(server.listEmailsTo(to).length, 3)
+for (const [kind, to, ship] of [
+  ['a replacement', 'broken@example.org', shipReplacement],
+  ["version 1.8's replacement", 'lost@example.org', shipLegacyReplacement],
+] as const) {
+  t.test(`${kind} gets one shipping email, in the original's language and with its number`, async t => {
+    const lines = cart.lines.map(line => ({ ...line, quantity: 2 }))
+    const { number: original, page } = await buy(store, stripe, { lines, language: 'de' }, { email: to })
+    await store.requestOrThrow('PATCH', `/orders/${original}`, { packed: true })
+    const staff = bearer(await store.addToken(`packer-${original}`))
+    const number = await ship(original, to, staff)
+    const change = (body: object) => store.requestOrThrow('PATCH', `/orders/${number}`, body)
 
-  await store.requestOrThrow('POST', `/orders/${number}/emails/resend`, { kind: 'shipped' })
-  await waitForOutbox(number, 'shipped sent, shipped sent')
-  await change({ state: 'cancelled' })
-  const second = await shipNewOrder(`page-replace-${original}-b`, to, freeCart)
-  advanceMinutes(1)
-  await waitForOutbox(second, 'shipped sent')
+    await waitForOutbox(number, 'shipped queued')
+    await change({ packed: false })
+    await waitForOutbox(number, '')
+    await change({ packed: true, tracking: { carrier: 'DHL', number: 'THIRD3' } })
+    advanceMinutes(1)
+    await waitForOutbox(number, 'shipped sent')
+    await waitForOutbox(original, 'confirmation sent, shipped sent')
 
-  t.equal((await store.requestOrThrow('GET', `/orders/${number}/emails`)).length, 2, 'canceling sends nothing')
-  t.equal(new Set(server.listEmailsTo(to).map(({ messageId }) => messageId)).size, 5)
-})
+    const { subject, text, html } = await waitForEmail(to, /Ersatzlieferung/)
+    t.equal(subject, `Ihre Ersatzlieferung wurde versandt (Nr. ${original})`)
+    t.match(text, new RegExp(`zu Ihrer Bestellung Nr. ${original} .*THIRD3.*${title}.*04109 Leipzig`, 's'))
+    assertShape(t, text.match(/https?:\S+/g), [/dhl.*THIRD3/])
+    t.notMatch(html, page)
+    t.hasStrict(await store.requestOrThrow('GET', `/orders/${number}/emails/shipped`), { subject })
+    t.equal((await store.request('GET', `/orders/${number}/emails/confirmation`)).status, 404)
+    t.equal(server.listEmailsTo(to).length, 3)
+
+    await store.requestOrThrow('POST', `/orders/${number}/emails/resend`, { kind: 'shipped' })
+    await waitForOutbox(number, 'shipped sent, shipped sent')
+    await change({ state: 'cancelled' })
+    const second = await ship(original, to)
+    advanceMinutes(1)
+    await waitForOutbox(second, 'shipped sent')
+
+    t.equal((await store.requestOrThrow('GET', `/orders/${number}/emails`)).length, 2, 'canceling sends nothing')
+    t.equal(new Set(server.listEmailsTo(to).map(({ messageId }) => messageId)).size, 5)
+  })
+}
 
 t.test("no other order from outside the online store gets an email, nor an erased buyer's replacement", async t => {
   const to = 'nobody@example.org'
@@ -310,13 +335,14 @@ t.test("no other order from outside the online store gets an email, nor an erase
   const others = [
     registerOrder,
     await shipNewOrder('integration', to, { ...freeCart, reference: `R-${original}` }),
-    await shipNewOrder(`page-replace-${registerOrder}-a`, to, freeCart),
-    await shipNewOrder('page-replace-999999999999999-a', to, freeCart),
+    await shipLegacyReplacement(registerOrder, to),
+    await shipReplacement(registerOrder, to),
+    await shipLegacyReplacement(999_999_999_999_999, to),
     await shipNewOrder(`page-replace-${original}-single`, to, { ...cart.lines[0] }),
   ]
 
   // Events are handled in order, so the others have had their turn once this email is queued.
-  const replacement = await shipNewOrder(`page-replace-${original}-a`, to, freeCart)
+  const replacement = await shipLegacyReplacement(original, to)
   await waitForOutbox(replacement, 'shipped queued')
   for (const number of others) t.strictSame(await store.requestOrThrow('GET', `/orders/${number}/emails`), [])
 

@@ -59,6 +59,34 @@ export function pressButton(button: Locator): Promise<void> {
   return button.and(enabled).press('Enter')
 }
 
+/** How long the admin ignores clicks on a button that has just appeared under the pointer. */
+const clickGuardMs = 600
+
+/** Clicks a button, then clicks the same spot again once another button has replaced it. */
+export async function clickTwice(page: Page, name: string, waitForReplacement: () => Promise<void>): Promise<void> {
+  const button = page.getByRole('button', { name, exact: true })
+  await button.hover({ position: { x: 20, y: 15 } })
+  await button.and(page.locator(':not([aria-disabled=true])')).waitFor()
+  const { x, y } = (await button.boundingBox()) ?? { x: 0, y: 0 }
+
+  // Postpone the guard's timer, so the second click counts as quick however busy the machine is.
+  await page.evaluate(`{
+    const realSetTimeout = window.setTimeout.bind(window)
+    const postponed = []
+    window.setTimeout = (callback, ms, ...args) =>
+      ms === ${clickGuardMs} ? void postponed.push(callback) : realSetTimeout(callback, ms, ...args)
+    window.resumeTimers = () => {
+      window.setTimeout = realSetTimeout
+      for (const callback of postponed) callback()
+    }
+  }`)
+
+  await page.mouse.click(x + 20, y + 15)
+  await waitForReplacement()
+  await page.mouse.click(x + 22, y + 15)
+  await page.evaluate('resumeTimers()')
+}
+
 /** Runs axe on the page. Injecting it with `evaluate` works despite the page's Content Security Policy. */
 export async function findAccessibilityViolations(page: Page, runOnly?: readonly string[]): Promise<string[]> {
   const options = JSON.stringify({ resultTypes: ['violations'], runOnly, selectors: false })

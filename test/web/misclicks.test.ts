@@ -3,7 +3,7 @@ import { startCluster } from '@bazaar/cluster'
 import type { OrderDetails, Payment } from '@bazaar/contract'
 import type { BrowserContextOptions, Page } from 'playwright-core'
 import t, { type Test } from 'tap'
-import { browserErrors, launchBrowser, openPage, pressButton } from '../support/browser.ts'
+import { browserErrors, clickTwice, launchBrowser, openPage, pressButton } from '../support/browser.ts'
 import { scan } from '../support/scanner.ts'
 import { isSoak, skipUnlessSoak } from '../support/soak.ts'
 import { createTempDirectory } from '../support/temp-directory.ts'
@@ -71,34 +71,6 @@ t.beforeEach(async () => {
   const unshipped = await callApi<OrderDetails[]>('GET', '/orders?packed=false&limit=1000')
   await Promise.all(unshipped.map(({ number }) => callApi('PATCH', `/orders/${number}`, { packed: true })))
 })
-
-/** How long the admin ignores clicks on a button that has just appeared under the pointer. */
-const clickGuardMs = 600
-
-/** Clicks a button, then clicks the same spot again once another button has replaced it. */
-async function clickTwice(page: Page, name: string, waitForReplacement: () => Promise<void>): Promise<void> {
-  const button = page.getByRole('button', { name, exact: true })
-  await button.hover({ position: { x: 20, y: 15 } })
-  await button.and(page.locator(':not([aria-disabled=true])')).waitFor()
-  const { x, y } = (await button.boundingBox()) ?? { x: 0, y: 0 }
-
-  // Postpone the guard's timer, so the second click counts as quick however busy the machine is.
-  await page.evaluate(`{
-    const realSetTimeout = window.setTimeout.bind(window)
-    const postponed = []
-    window.setTimeout = (callback, ms, ...args) =>
-      ms === ${clickGuardMs} ? void postponed.push(callback) : realSetTimeout(callback, ms, ...args)
-    window.resumeTimers = () => {
-      window.setTimeout = realSetTimeout
-      for (const callback of postponed) callback()
-    }
-  }`)
-
-  await page.mouse.click(x + 20, y + 15)
-  await waitForReplacement()
-  await page.mouse.click(x + 22, y + 15)
-  await page.evaluate('resumeTimers()')
-}
 
 t.test('the second half of a double click doesn’t hit the button that replaced the first one', async t => {
   const { number } = await placeOrder('TWICE', { hold: 900 })

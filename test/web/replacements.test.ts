@@ -1,8 +1,12 @@
+import { rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import type { Page, Route } from 'playwright-core'
 import t, { type Test } from 'tap'
-import { browserErrors, findAccessibilityViolations, launchBrowser, openPage } from '../support/browser.ts'
+import { browserErrors, clickTwice, findAccessibilityViolations, launchBrowser, openPage } from '../support/browser.ts'
 import { FakeClock } from '../support/fake-clock.ts'
 import { startMockSmtpServer } from '../support/mocks/smtp-server.ts'
-import { buy } from '../support/store/buyer.ts'
+import { buy, withdraw } from '../support/store/buyer.ts'
+import { figures, type ShirtSale, sellShirts, shirtStoreSettings } from '../support/store/shirts.ts'
 import { openStore, startStripe, storeOptions } from '../support/store/store-setup.ts'
 import { TestShop } from '../support/test-shop.ts'
 import { waitFor } from '../support/wait.ts'
@@ -16,7 +20,7 @@ t.teardown(() => smtp.stop())
 const store = new TestShop(t, storeOptions(stripe))
 const clock = new FakeClock(store)
 await store.up('--replicas', '1')
-await openStore(store, { mail: smtp.account, stripeTax: 'exclusive' })
+await openStore(store, { ...shirtStoreSettings, mail: smtp.account })
 
 const stocks = { Blue: 20, Green: 20, Red: 0, White: 1 }
 const colors = Object.keys(stocks)
@@ -49,7 +53,7 @@ async function ship(number: number): Promise<void> {
 
 async function sellMugs(): Promise<{ number: number; email: string }> {
   const email = `buyer${++buyerCount}@example.org`
-  const cart = { lines: [{ name: 'Blue', quantity: 2 }], delivery: 'To Germany', language: 'de' }
+  const cart = { lines: [{ name: 'Blue', quantity: 2 }], delivery: 'Post', language: 'de' }
   const { number } = await buy(store, stripe, cart, { email, tax: 400 })
   await store.waitForOrder(number, 'to be confirmed', ({ payment }) => payment?.emailStatus === 'sent')
   await ship(number)
@@ -60,7 +64,7 @@ async function chooseReplacement(number: number, color: string): Promise<void> {
   await visit(`orders/${number}`)
   await page.getByRole('heading', { name: `#${number}` }).waitFor()
   await page.getByRole('button', { name: 'Send a replacement' }).click()
-  await dialog.getByRole('combobox').selectOption(color)
+  await dialog.getByRole('combobox').last().selectOption(color)
 }
 
 async function waitForReplacement(number: number): Promise<void> {
@@ -73,10 +77,10 @@ async function readMoney(): Promise<Record<string, number>> {
   return { total, charged, refunded, tax }
 }
 
-/** The shop gets the page's orders, but the page gets no response until `meanwhile` has finished. */
+/** The shop gets the page's replacements, but the page gets no response until `meanwhile` has finished. */
 async function createWithLostResponses(meanwhile?: () => Promise<void>): Promise<void> {
   let isLosing = true
-  await page.route('**/orders', async route => {
+  await page.route('**/replacements', async route => {
     if (!isLosing) return route.continue()
     await route.fetch()
     await route.abort()
@@ -89,6 +93,16 @@ async function createWithLostResponses(meanwhile?: () => Promise<void>): Promise
 }
 
 const mishaps: Record<string, (t: Test) => Promise<void>> = {
+  // This comes first, because the first replacement raises the format.
+  async 'a second try after an upgrade'(t) {
+    const lock = join(store.dataDirectory, 'keep-format')
+    writeFileSync(lock, '')
+    t.teardown(() => rmSync(lock, { force: true }))
+    await createButton.click()
+    await dialog.getByText('This has to wait until the shop’s upgrade is complete').waitFor()
+    rmSync(lock)
+    await createButton.click()
+  },
   'a double click': () => createButton.dblclick(),
   'a lost response': () => createWithLostResponses(),
   'a reload': t =>
@@ -149,7 +163,7 @@ t.test('if a variant sells out meanwhile, the same dialog can send another', asy
 t.test("the first order's dialogs name all its replacements, and their slips name it", async t => {
   await chooseReplacement(2, 'Blue')
   await createButton.click()
-  await waitForReplacement(10)
+  await waitForReplacement(12)
   await store.requestOrThrow('POST', '/orders', { name: 'Blue', quantity: 1, reference: 'R-1' })
 
   for (const name of ['return', 'refund', 'cancel']) {
@@ -160,19 +174,300 @@ t.test("the first order's dialogs name all its replacements, and their slips nam
 
     t.strictSame(await dialog.locator('.alert p').allTextContents(), [
       'Replacement #2 · Shipped',
-      'Replacement #10 · Not shipped yet',
+      'Replacement #12 · Not shipped yet',
     ])
-    t.equal(await dialog.getByLabel(/back in stock/).isChecked(), false, name)
+    t.equal(await dialog.getByLabel(/back in stock/).isChecked(), name !== 'cancel', name)
   }
 
-  await store.requestOrThrow('PUT', '/orders/1/address', { email: null })
   await visit('orders/1/erase')
-  await page.reload()
-  await dialog.getByRole('link', { name: '#2' }).waitFor()
-  t.strictSame(await dialog.getByRole('link').allTextContents(), ['#2', '#10'])
+  await dialog.getByRole('heading', { name: 'Finish this order first' }).waitFor()
 
-  await visit('ship/slips/10')
+  await visit('ship/slips/12')
   await page.reload()
   t.match(await page.locator('.slip .remark').textContent(), 'Ersatzlieferung zur Bestellung #1.')
-  t.strictSame(browserErrors, [])
 })
+
+const shipped = { packed: true }
+const oldIsBack = { back: [1] }
+const sell = (quantity = 1) => sellShirts(store, stripe, { quantity })
+const button = (tab: Page, name: string) => tab.getByRole('button', { name, exact: true })
+const submitButton = (tab: Page) => tab.getByRole('dialog').locator('[type=submit]:enabled:not([aria-disabled=true])')
+const waitForClose = (tab: Page) => tab.getByRole('dialog').waitFor({ state: 'detached' })
+
+async function openTab(t: Test, path: string): Promise<Page> {
+  const tab = await openPage(t, browser, `${store.url}/shop#token=${store.adminToken}`)
+  await tab.goto(`${store.url}/shop#${path}`)
+  return tab
+}
+
+/** Opens a dialog in a new tab, and picks one unit of the last item. */
+async function pickItem(t: Test, number: number, name = 'refund'): Promise<Page> {
+  const tab = await openTab(t, `orders/${number}/${name}`)
+  await tab.getByRole('button', { name: 'Increase quantity' }).last().click()
+  return tab
+}
+
+async function submit(tab: Page): Promise<void> {
+  await submitButton(tab).click()
+  await waitForClose(tab)
+}
+
+/** Hands over each request that changes the stock or the money, with its position from 0. */
+async function interceptSteps(tab: Page, handle: (route: Route, index: number) => unknown): Promise<void> {
+  let count = 0
+  await tab.route(/\/orders\/\d+(\/refund|\/replacements)?$/, route =>
+    route.request().method() === 'GET' ? route.continue() : handle(route, count++),
+  )
+}
+
+/** Submits the dialog, but lets only so many steps through. Returns the request for the next one, which waits. */
+async function submitUpTo(tab: Page, steps: number): Promise<Route> {
+  let next: Route | undefined
+  await interceptSteps(tab, async (route, index) => {
+    if (index === steps) next = route
+    else await route.continue()
+  })
+  await submitButton(tab).click()
+  return waitFor(`step ${steps + 1}`, () => next)
+}
+
+async function closeAfter(tab: Page, steps: number): Promise<void> {
+  await submitUpTo(tab, steps)
+  await tab.context().close()
+}
+
+/** The shop gets each step, but the tab gets a response only to its retry. */
+const loseResponses = (tab: Page) =>
+  interceptSteps(tab, async (route, index) => {
+    if (index % 2 === 1) return route.continue()
+    await route.fetch()
+    await route.abort()
+  })
+
+/** Clicks the button for what is left to do, and waits until the order no longer asks for it. */
+async function finishStep(tab: Page, text: string, label: string): Promise<void> {
+  await tab.getByText(text).waitFor()
+  await button(tab, label).click()
+  await tab.getByText(text).waitFor({ state: 'detached' })
+}
+
+t.test("version 1.8's replacement turns restocking off, and has a buyer of its own to erase", async t => {
+  const { number, L } = await sell()
+  const body = {
+    lines: [{ name: L, quantity: 1, price: 0 }],
+    keepPrices: true,
+    packed: false,
+    reference: `R-${number}`,
+  }
+  await store.requestOrThrow('POST', '/orders', body, { 'idempotency-key': `page-replace-${number}-a` })
+  await store.requestOrThrow('PUT', `/orders/${number + 1}/address`, { name: 'Kim' })
+  await store.requestOrThrow('PUT', `/orders/${number}/address`, { email: null })
+
+  const tab = await pickItem(t, number)
+  await tab.getByText('Replaced items may be lost or broken.').waitFor()
+  t.equal(await tab.getByLabel(/back in stock/).isChecked(), false)
+
+  await visit(`orders/${number}/erase`)
+  await dialog.getByRole('link').waitFor()
+  t.strictSame(await dialog.getByRole('link').allTextContents(), [`#${number + 1}`])
+})
+
+t.test('Old item is back restocks one of two units', async t => {
+  const label = 'Old item is back'
+  const waitForOne = (tab: Page) => tab.getByText('Replaced, and not back in stock: 1 ×').waitFor()
+  const waitUntilIdle = (tab: Page) => button(tab, label).and(tab.locator(':enabled')).waitFor()
+
+  const clicks: Record<string, (t: Test, tab: Page, replacement: number) => Promise<unknown>> = {
+    'a double click': (_t, tab) => button(tab, label).dblclick(),
+    'a double click that is slower than the shop': (_t, tab) =>
+      clickTwice(tab, label, () => waitForOne(tab).then(() => waitUntilIdle(tab))),
+    'a lost response': (_t, tab) => loseResponses(tab).then(() => button(tab, label).click()),
+    async 'a click in each of the two orders'(t, tab, replacement) {
+      const tabs = [tab, await openTab(t, `orders/${replacement}`)]
+      const routes: Route[] = []
+      for (const each of tabs) {
+        await interceptSteps(each, route => routes.push(route))
+        await button(each, label).click()
+      }
+      await waitFor('both requests', () => routes.length === 2)
+      await Promise.all(routes.map(route => route.continue()))
+      await waitUntilIdle(tabs[1])
+    },
+  }
+
+  for (const [title, click] of Object.entries(clicks)) {
+    await t.test(`after ${title}`, async t => {
+      const { number, replace, readFigures } = await sell(2)
+      const replacement = await replace({ quantity: 2 }, shipped)
+      const tab = await openTab(t, `orders/${number}`)
+      await click(t, tab, replacement)
+      await waitForOne(tab)
+      await waitUntilIdle(tab)
+      t.strictSame(await readFigures(), figures('5/4/3', 0, '2/0', 0))
+    })
+  }
+})
+
+/** Prepares an exchange with three steps: the replacement, the restocking of one M, and the waiver for another. */
+async function prepareExchange(t: Test) {
+  const sale = await sell(2)
+  await sale.change(sale.number, { lines: [{ name: sale.M, returned: 1 }] })
+
+  const tab = await openTab(t, `orders/${sale.number}/return`)
+  await button(tab, 'Exchange instead').click()
+  const variants = tab.getByRole('dialog').getByRole('combobox')
+  await variants.first().selectOption(sale.L)
+  await variants.last().selectOption(sale.L)
+  await tab.getByText('create two replacements').waitFor()
+  await variants.last().selectOption(sale.S)
+  await tab.getByLabel('The old item is back: restock it').check()
+  return { ...sale, tab }
+}
+
+t.test('an exchange takes each step once, although each response is lost', async t => {
+  const { tab, number, readFigures } = await prepareExchange(t)
+  await loseResponses(tab)
+  await submit(tab)
+  await store.waitForOrder(number, 'to be settled', ({ waived }) => waived !== undefined)
+  await button(tab, 'Mark as not settled').click({ trial: true })
+  t.strictSame(await readFigures(), figures('4/5/4', 0, '2/1', 0))
+})
+
+for (const steps of [1, 2]) {
+  t.test(`if the tab closes after step ${steps} of an exchange, the order offers the rest`, async t => {
+    const { tab, number, readFigures } = await prepareExchange(t)
+    await closeAfter(tab, steps)
+    t.strictSame(await readFigures(), figures(steps === 1 ? '4/4/4' : '4/5/4', 30, '2/1', 0))
+
+    const next = await openTab(t, `orders/${number}`)
+    if (steps === 1) await finishStep(next, 'Replaced, and not back in stock: 1 ×', 'Old item is back')
+    await finishStep(next, 'its refund still shows as due', 'Mark €30.00 as settled')
+    t.equal(await button(next, 'Old item is back').count(), 0)
+    t.strictSame(await readFigures(), figures('4/5/4', 0, '2/1', 0))
+  })
+}
+
+/** Exchanges all the Ms of a new sale for Ls. */
+async function sellAndExchange(quantity: number, wasReturned: boolean) {
+  const sale = await sell(quantity)
+  if (wasReturned) {
+    await sale.change(sale.number, { lines: [{ name: sale.M, returned: quantity }] })
+    await sale.change(sale.number, { waived: 30 * quantity })
+  }
+  await sale.replace({ quantity, wasReturned }, shipped, { back: [quantity] })
+  return sale
+}
+
+// A refund has three steps: the L's return, the M's return or the end of its waiver, and the money. The customer has
+// two Ls, so that the shop would accept a second refund.
+for (const wasReturned of [false, true]) {
+  const sales = wasReturned ? '2/2' : '2/1'
+  const testRefund = (mishap: string, refund: (t: Test, tab: Page, sale: ShirtSale) => Promise<void>) =>
+    t.test(`one L${wasReturned ? ' for a returned M' : ''} is restocked and refunded after ${mishap}`, async t => {
+      const sale = await sellAndExchange(2, wasReturned)
+      await refund(t, await pickItem(t, sale.number), sale)
+      t.strictSame(await sale.readFigures(), figures('5/5/4', 0, sales, 30))
+    })
+
+  testRefund('a double click and lost responses', async (_t, tab) => {
+    await loseResponses(tab)
+    await submitButton(tab).dblclick()
+    await waitForClose(tab)
+  })
+
+  for (const steps of [1, 2]) {
+    testRefund(`the tab closes before step ${steps + 1}`, async (t, tab, { number, readFigures }) => {
+      await closeAfter(tab, steps)
+      t.hasStrict(await readFigures(), { stock: '5/5/4', due: steps === 1 ? 0 : 30, refundedInStripe: 0 })
+
+      const next = await openTab(t, `orders/${number}`)
+      if (steps === 1 && wasReturned) {
+        await finishStep(next, 'A replacement is back.', 'Mark as not settled')
+        await finishStep(next, 'its refund still shows as due', 'Mark €30.00 as settled')
+      } else if (steps === 1) {
+        await finishStep(next, 'is back, but this order doesn’t show its refund as due yet', 'Record return')
+      }
+      await next.getByText('You owe the customer €30.00').waitFor()
+      await button(next, 'Refund €30.00').click()
+      await submit(next)
+    })
+  }
+
+  for (const steps of [0, 1, 2]) {
+    testRefund(`another tab overtakes it before step ${steps + 1}`, async (t, tab, { number }) => {
+      // Both tabs have passed their checks before either changes anything.
+      const other = await pickItem(t, number)
+      const othersFirstStep = await submitUpTo(other, 0)
+      const overtakenStep = await submitUpTo(tab, steps)
+      await othersFirstStep.continue()
+      await waitForClose(other)
+
+      await overtakenStep.continue()
+      await tab.locator('form[aria-busy=true]').waitFor({ state: 'detached' })
+      t.equal(await tab.getByText(/in the meantime/).count(), steps < 2 ? 1 : 0)
+    })
+  }
+}
+
+t.test('Return items and Cancel order take back the L', async t => {
+  const { number, readFigures } = await sellAndExchange(2, false)
+  await submit(await pickItem(t, number, 'return'))
+  t.strictSame(await readFigures(), figures('5/5/4', 30, '2/1', 0))
+
+  await visit(`orders/${number}/cancel`)
+  await dialog.getByText(/^This takes back: 1 × .*L\)?$/).waitFor()
+  await dialog.getByLabel(/back in stock/).check()
+  await submit(page)
+  t.strictSame(await readFigures(), figures('5/5/5', 0, '2/2', 65))
+})
+
+t.test('an open order shows a hold, and asks for a count, once an integration cancels the original', async t => {
+  const { number, replace, change } = await sell()
+  await visit(`orders/${await replace()}`)
+  await button(page, 'Old item is back').waitFor()
+  await change(number, { state: 'cancelled' })
+
+  await page.getByText('This replacement is on hold.').waitFor()
+  await page.getByText('its stock may be wrong. Count it.').waitFor()
+  t.equal(await button(page, 'Mark as shipped').or(button(page, 'Old item is back')).count(), 0)
+})
+
+t.test("the customer's page shows the replacement, with its tracking first", async t => {
+  const sale = await sell()
+  await sale.change(sale.number, { tracking: { carrier: 'DHL', number: 'FIRST1' } })
+  await sale.replace({}, oldIsBack, { ...shipped, tracking: { carrier: 'DHL', number: 'SECOND2' } })
+
+  const tab = await openPage(t, browser, `${store.url}/?paid=${sale.page}`)
+  await tab.getByRole('heading', { name: 'Your replacement is on its way' }).waitFor()
+  t.strictSame(await tab.getByText(/^(Replacement|First shipment|DHL .*)$/).allTextContents(), [
+    'Replacement',
+    'DHL SECOND2',
+    'First shipment',
+    'DHL FIRST1',
+  ])
+})
+
+t.test('after a withdrawal, Refund starts with everything that the customer has', async t => {
+  for (const wasReturned of [false, true]) {
+    const sale = await sellAndExchange(1, wasReturned)
+    await withdraw(store, { page: sale.page, name: 'Kim' })
+    await submit(await openTab(t, `orders/${sale.number}/refund`))
+    t.strictSame(await sale.readFigures(), figures('5/5/5', 0, '1/1', 35))
+  }
+})
+
+t.test('the L is not preselected for a typed amount, nor after a partial withdrawal', async t => {
+  for (const items of [undefined, 'One shirt']) {
+    const sale = await sellAndExchange(2, true)
+    await withdraw(store, { page: sale.page, name: 'Kim', items })
+    const tab = await openTab(t, `orders/${sale.number}/refund`)
+    await tab.getByRole('button', { name: 'Increase quantity' }).waitFor()
+    t.equal(await tab.getByLabel('Refund amount').inputValue(), items ? '0.00' : '65.00')
+
+    await tab.getByLabel('Refund amount').fill('2')
+    await submit(tab)
+    t.strictSame(await sale.readFigures(), figures('5/5/3', 0, '2/2', 2))
+  }
+})
+
+t.test('no page had an error', async t => t.strictSame(browserErrors, []))

@@ -154,6 +154,44 @@ t.test('archiving drops the buyers of archived orders, and keeps the other bodie
   )
 })
 
+t.test('an order and its replacements are archived together, or not at all', async t => {
+  const lines = [{ name: 'Tux', quantity: 1, price: 0, returned: 0, stock: -1 }]
+  const shipped = (number: number, fields = {}) =>
+    ({
+      type: 'order',
+      number,
+      state: 'placed',
+      lines,
+      packed: true,
+      at: number,
+      key: `key-${number}`,
+      ...fields,
+    }) as LogEvent
+  const replacement = (number: number, original: number, fields = {}) =>
+    shipped(number, { replaces: { order: original, items: [{ from: original, sku: 'Tux', back: 0 }] }, ...fields })
+
+  await writeBackup([
+    { type: 'product', name: 'Tux', price: 5, quantity: 20, at: 1, key: 'product' },
+    ...[shipped(1), replacement(2, 1)],
+    ...[shipped(3), replacement(4, 3), replacement(5, 3, { packed: false })],
+    ...[shipped(6, { packed: false }), replacement(7, 6)],
+    ...[shipped(8), replacement(9, 8, { at: Date.now() })],
+  ])
+
+  const chunks = await Array.fromAsync(
+    archiveOrdersBefore(file, '2020-01-01', (await readParts()).records, async () => {}),
+  )
+  const entries = chunks
+    .join('')
+    .trim()
+    .split('\n')
+    .map(line => decodeLogLine(line))
+  t.strictSame(
+    entries.flatMap(entry => (entry.type === 'order' ? entry.number : [])),
+    [3, 4, 5, 6, 7, 8, 9],
+  )
+})
+
 t.test('the overwrite guard', async t => {
   async function checkAgainst(events: LogEvent[], hasStore = false): Promise<void> {
     const guard = await OverwriteGuard.open(file)

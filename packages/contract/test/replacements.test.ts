@@ -1,23 +1,29 @@
 import t from 'tap'
-import { createReplacementKey, getReplacedOrderNumber, getReplacementReference } from '../src/api/replacements.ts'
+import { getReplacedNumber, getReplacementReference } from '../src/api/replacements.ts'
 
-t.test("a replacement's key and reference name the original order", async t => {
-  t.equal(createReplacementKey(1042, '7-a'), 'page-replace-1042-7-a')
-  t.equal(getReplacementReference(1042), 'R-1042')
-  t.equal(getReplacedOrderNumber('page-replace-1042-7-a'), 1042)
-  t.equal(getReplacedOrderNumber('@mara page-replace-1042-a'), 1042)
+const reference = 'R-1042'
+
+t.test('a replacement names its original, in version 1.8 by its key and its reference', async t => {
+  t.equal(getReplacementReference(1042), reference)
+  t.equal(getReplacedNumber({ replaces: { order: 1042, items: [] } }), 1042)
+  t.equal(getReplacedNumber({ reference, key: 'page-replace-1042-7-a' }), 1042)
+  t.equal(getReplacedNumber({ reference, key: '@mara page-replace-1042-a' }), 1042)
+  t.equal(getReplacedNumber({ reference, key: 'change', orderKey: 'page-replace-1042-a' }), 1042)
 })
 
-t.test('no other key marks a replacement', async t => {
+t.test('no other key or reference marks a replacement', async t => {
   const keys = [
-    null,
     undefined,
     'page-1042-a',
     'page-replace-1042',
-    'page-replace-0-a',
-    'page-replace-9007199254740993-a',
+    'page-replace-7-a',
     'store page-replace-1042-a',
     '@page-replace-1042-a b',
   ]
-  for (const key of keys) t.equal(getReplacedOrderNumber(key), null, String(key))
+  for (const key of keys) t.equal(getReplacedNumber({ reference, key }), null, String(key))
+
+  for (const digits of ['0', '9007199254740992', 'NaN']) {
+    t.equal(getReplacedNumber({ reference: `R-${digits}`, key: `page-replace-${digits}-a` }), null, digits)
+  }
+  t.equal(getReplacedNumber({ key: 'page-replace-1042-a' }), null)
 })

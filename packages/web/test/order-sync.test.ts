@@ -117,6 +117,18 @@ t.test('buyers who are erased elsewhere leave the cache, on both sides of a page
   )
 })
 
+t.test("a replacement gets its original's corrected buyer, although that is on another page", async t => {
+  const createReplacement = (name: string) => createOrder(200, { replaces: { order: 1, items: [] }, buyer: { name } })
+  const { shop } = openShop([createReplacement('Anna')])
+  t.teardown(syncOrders())
+  await passTime(10_000)
+
+  cacheFetchedOrders([createReplacement('Ana')])
+  shop.buyerPages = [0]
+  await passTime(10_000)
+  t.equal(cachedOrders.value.get(200)?.buyer?.name, 'Anna')
+})
+
 t.test('the buyers of new orders are fetched for 200 order numbers at a time, the oldest first', async t => {
   const ranges = await announceOrders(t, [201, 200, 1], { buyer: { name: 'Ana' } })
 

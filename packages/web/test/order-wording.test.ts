@@ -29,3 +29,21 @@ t.test("a canceled order's page promises only the money that is on its way", asy
   t.strictSame(describe({ total: 0, pendingRefunds: 0 }), ['Your order was canceled', ''], 'a free order')
   t.strictSame(describe({}), ['Your order was refunded', onItsWay('€29.00')], "an older server's answer")
 })
+
+t.test("a shipped order's heading follows its returns and replacements", async t => {
+  const parcel = (returned: number) => ({ lines: [{ quantity: 2, returned }], shippedAt: '2027-01-02T12:00:00Z' })
+  const waiting = { ...parcel(0), shippedAt: null }
+  const order = { state: 'packed', needsShipping: true, withdrawals: [], delivery: {} }
+
+  for (const [returned, replacements, heading] of [
+    [1, undefined, 'Your order is on its way'],
+    [2, undefined, 'We received your return'],
+    [2, [waiting], 'We’re preparing your replacement'],
+    [0, [waiting, parcel(0)], 'We’re preparing your replacement'],
+    [0, [parcel(0)], 'Your replacement is on its way'],
+    [2, [parcel(0)], 'Your replacement is on its way'],
+    [2, [parcel(0), parcel(2)], 'We received your return'],
+  ] as const) {
+    t.strictSame(describeOrderStatus({ ...order, ...parcel(returned), replacements } as never), [heading])
+  }
+})

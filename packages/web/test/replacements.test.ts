@@ -1,10 +1,10 @@
 import './fixtures/browser-globals.ts'
 import t from 'tap'
 import { planProductRefund } from '../src/admin/buyers/product-refund-plan.ts'
-import { cachedOrders } from '../src/admin/orders/order-cache.ts'
+import { cachedOrders, cacheFetchedOrders, cacheOrderEvents } from '../src/admin/orders/order-cache.ts'
 import { getCustomerNumber, isRegisterOrder, isReplacement } from '../src/admin/orders/order-helpers.ts'
 import { loadOrderCounts } from '../src/admin/orders/parcel-contents.ts'
-import { canReplace, countAvailableUnits } from '../src/admin/orders/replacements.ts'
+import { canReplace } from '../src/admin/orders/replacements.ts'
 import { getCartQuantity, setCartQuantity } from '../src/admin/register/cart.ts'
 import { finishedListeners } from '../src/admin/state/outbox.ts'
 import { openAdmin } from './fixtures/admin.ts'
@@ -18,15 +18,10 @@ const createOrder = (details: object = {}) =>
 
 const key = 'page-replace-7-0a1b'
 const lines = [{ ...mugs, price: 0 }]
-const replacement = createOrder({
-  number: 8,
-  key,
-  reference: 'R-7',
-  customer: key,
-  lines,
-  total: 0,
-  payment: undefined,
-})
+const free = { number: 8, reference: 'R-7', lines, total: 0, payment: undefined }
+const replaces = { order: 7, items: [{ from: 7, sku: 'MUG', back: 0 }] }
+const replacement = createOrder({ ...free, key: 'page-0a1b', replaces })
+const legacyReplacement = createOrder({ ...free, key, customer: key })
 
 t.beforeEach(() => openAdmin())
 
@@ -43,7 +38,7 @@ t.test('only a shipped sale that still stands can be replaced', async t => {
     { lines: [{ ...mugs, name: 'SEAT' }] },
     { state: 'cancelled' },
     { buyer: { address: null } },
-    { isErased: true },
+    { isErased: true, buyer: undefined },
     { refunded: 24 },
     { payment: { ...payment, pendingRefunds: 24 } },
     { payment: { ...payment, requestedRefundTotal: 24 } },
@@ -65,30 +60,31 @@ t.test('a replacement can be replaced until its original is refunded', async t =
   t.equal(canReplace(replacement), false)
 })
 
-t.test('the lines of a replacement share the stock and the purchase limit', async t => {
-  const others = [
-    { name: 'MUG', quantity: 2 },
-    { name: '2027', quantity: 1 },
-  ]
-  t.strictSame(
-    ['MUG', '2027', 'ARCHIVED'].map(name => countAvailableUnits(name, others)),
-    [3, 1, 0],
-  )
+t.test('a waiting replacement keeps its hold through events, and is fetched again if either order changes', async t => {
+  const waiting = { ...free, replaces, packed: false }
+  cacheFetchedOrders([createOrder(), createOrder({ ...waiting, isReplacementOnHold: true })])
+
+  t.strictSame(cacheOrderEvents([createOrder({ number: 6 })]), [])
+  t.strictSame(cacheOrderEvents([createOrder()]), [8])
+  t.strictSame(cacheOrderEvents([createOrder({ ...waiting, buyer: undefined })]), [8])
+  t.equal(cachedOrders.value.get(8)?.isReplacementOnHold, true)
 })
 
 t.test('a replacement is no Register sale, and needs a look when its product is refunded', async t => {
-  t.equal(isRegisterOrder(replacement), false)
-  t.equal(getCustomerNumber(replacement), undefined)
-  t.strictSame(planProductRefund(replacement, ['MUG']), { status: 'review', reason: 'replacement' })
+  for (const order of [replacement, legacyReplacement]) {
+    t.equal(isRegisterOrder(order), false)
+    t.equal(getCustomerNumber(order), undefined)
+    t.strictSame(planProductRefund(order, ['MUG']), { status: 'review', reason: 'replacement' })
+  }
 })
 
 t.test("a guest's order with such a key isn't a replacement", async t => {
   t.equal(isReplacement(createOrder({ key })), false)
 })
 
-t.test("a replacement leaves the Register's cart alone", async t => {
+t.test("a replacement that version 1.8 left in the outbox leaves the Register's cart alone", async t => {
   setCartQuantity('MUG', 2)
   const request = { method: 'POST', path: '/orders', key, body: { lines } }
-  for (const listener of finishedListeners) listener(request as never, { data: replacement })
+  for (const listener of finishedListeners) listener(request as never, { data: legacyReplacement })
   t.equal(getCartQuantity('MUG'), 2)
 })

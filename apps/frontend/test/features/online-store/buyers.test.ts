@@ -173,6 +173,29 @@ t.test('automatic erasure counts from shipping, and spares orders that still nee
   t.equal(subtractMonths(Date.UTC(2027, 2, 31), 1), Date.UTC(2027, 1, 28))
 })
 
+t.test("automatic erasure counts from a replacement's shipping, unless that is from version 1.8", async t => {
+  const shop = await Shop.open()
+  const originals = [await shop.addEarlierOrder('Linked'), await shop.addEarlierOrder('Legacy')]
+  await shop.backfill()
+  for (const order of originals) await shop.change(order, { packed: true })
+
+  const command = { type: 'order', lines: [{ name: product, quantity: 1 }], packed: false }
+  const replaces = { order: 1, items: [{ from: 1, sku: product, back: 0 }] }
+  const { record } = await shop.state.submit({ ...command, key: 'linked', reference: 'R-1', replaces })
+  await shop.state.submit({ ...command, key: 'page-replace-2-a', reference: 'R-2' })
+  await shop.buyers.setNote(record.number, 'Ring twice')
+
+  const sweepAfter = async (days: number) => {
+    shop.time += days * dayMs
+    await new AutomaticErasure({ ...shop, getMonths: () => 1 }).sweep(new AbortController().signal)
+    return ['Linked', 'Legacy', 'Ring twice'].filter(text => shop.storedText.includes(text))
+  }
+  t.strictSame(await sweepAfter(40), ['Linked', 'Ring twice'])
+  await shop.change(record, { packed: true })
+  t.strictSame(await sweepAfter(20), ['Linked', 'Ring twice'])
+  t.strictSame(await sweepAfter(20), [])
+})
+
 t.test('an order that was dated by a clock that was behind is erased no sooner than the one before it', async t => {
   const shop = await Shop.open()
   await shop.addEarlierOrder('Before')
