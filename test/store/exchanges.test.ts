@@ -3,6 +3,7 @@ import '../../packages/web/test/fixtures/browser-globals.ts'
 import { listSentItems } from '@bazaar/contract/api/sent-items'
 import t, { type Test } from 'tap'
 import { PostgresServer } from '../../packages/lab/src/bench/comparison/postgres-server.ts'
+import { getAvailableActions } from '../../packages/web/src/admin/orders/available-actions.ts'
 import { submitCancellation } from '../../packages/web/src/admin/orders/cancel-order.ts'
 import { submitRefund } from '../../packages/web/src/admin/orders/refund-form.ts'
 import { suggestRefundAmount } from '../../packages/web/src/admin/orders/refund-plan.ts'
@@ -22,6 +23,7 @@ import {
 import { accessToken } from '../../packages/web/src/shared/storage.ts'
 import { openAdmin } from '../../packages/web/test/fixtures/admin.ts'
 import { postgresSkipReason } from '../support/postgres.ts'
+import { getBuyerOrder } from '../support/store/buyer.ts'
 import { figures, type ShirtOptions, type ShirtSale, sellShirts, shirtStoreSettings } from '../support/store/shirts.ts'
 import { openStore, startStripe, storeOptions } from '../support/store/store-setup.ts'
 import { TestShop } from '../support/test-shop.ts'
@@ -136,6 +138,25 @@ t.test('after two exchanges, the customer has only the S', async t => {
 
   await refund(number)
   t.strictSame(await readFigures(), figures('5/5/5', 0, '1/1', 30))
+})
+
+t.test("an order's actions and the customer's page follow what the customer has", async t => {
+  const sale = await sell()
+  const { number, page, S, L, replace } = sale
+  const getActions = async (shown: number) =>
+    getAvailableActions(await shop.getOrder(shown), await loadReplacements(number))
+
+  await exchangeAfterReturn(sale)
+  t.equal((await getActions(number)).return, true)
+
+  const [{ number: first }] = await loadReplacements(number)
+  t.equal((await getActions(first)).cancel, true)
+  await replace({ name: S, from: first, sku: L })
+  t.equal((await getActions(first)).cancel, false)
+  t.strictSame(
+    (await getBuyerOrder(shop, page)).replacements.map(({ lines }) => lines[0].name),
+    [S],
+  )
 })
 
 t.test("a replacement doesn't offer an item again once its own replacement is back", async t => {

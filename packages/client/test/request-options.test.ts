@@ -123,6 +123,8 @@ const methods = {
   updateStore: (shop, options) => shop.updateStore({}, options),
   beginCheckout: (shop, options) => shop.beginCheckout({ lines: cart.lines }, options),
   refundOrder: (shop, options) => shop.refundOrder(7, { total: 5 }, options),
+  createReplacement: (shop, options) =>
+    shop.createReplacement(7, { lines: [{ name: 'L', quantity: 1, from: 7, sku: 'M' }] }, options),
   reconcileStore: (shop, options) => shop.reconcileStore(options),
   createWithdrawal: (shop, options) => shop.createWithdrawal({ page: 'cs_1' }, options),
   addToken: (shop, options) => shop.addToken({ name: 'erp', may: ['orders'] }, options),
@@ -179,6 +181,7 @@ const mutatingMethods = [
   'updateStore',
   'beginCheckout',
   'refundOrder',
+  'createReplacement',
   'reconcileStore',
   'createWithdrawal',
   'addToken',

@@ -28,7 +28,7 @@ export async function listReplacements(queries: Queries, original: LoggedOrder):
   return orders
 }
 
-/** The orders that have the original's buyer. It comes last, so that an interrupted erasure can be repeated. */
+/** The orders that share a buyer. The original comes last, so that an interrupted erasure can be repeated. */
 export async function listOrdersOfBuyer(queries: Queries, original: LoggedOrder): Promise<LoggedOrder[]> {
   return [...(await listReplacements(queries, original)).filter(({ replaces }) => replaces), original]
 }

@@ -4,15 +4,18 @@ import { countUnreturnedUnits, isOnlineOrder } from './order-helpers.ts'
 import { canRefund, listProblems } from './order-status.ts'
 import { hasParcel } from './parcel-contents.ts'
 import { canReplace } from './replacements.ts'
+import { listReturnRows } from './return-plan.ts'
 
 /** Which actions make sense for an order in its current state. */
-export function getAvailableActions(order: OrderWithBuyer) {
+export function getAvailableActions(order: OrderWithBuyer, replacements: readonly OrderWithBuyer[] = []) {
   const { state, type, packed, payment } = order
   const problems = listProblems(order)
   const isUnpaid = state === 'held' || state === 'expired'
   const isPaidPurchase = state === 'placed' && type !== 'sell'
   const isDisputed = payment?.dispute !== undefined
   const holdReason = getHoldReason(order)
+  const returnable = listReturnRows(order, replacements).reduce((sum, { units }) => sum + units, 0)
+  const wasExchangedAgain = order.replaces !== undefined && returnable < countUnreturnedUnits(order)
   const hasRefundButton = problems.some(problem => ['withdrawn', 'refundFailed', 'refundDue'].includes(problem))
 
   return {
@@ -26,9 +29,9 @@ export function getAvailableActions(order: OrderWithBuyer) {
     unship: isPaidPurchase && packed === true && !isPickedUp(order),
     handOver: isAwaitingPickup(order),
     refund: canRefund(order) && !hasRefundButton,
-    return: isPaidPurchase && countUnreturnedUnits(order) > 0,
+    return: isPaidPurchase && returnable > 0,
     replace: canReplace(order),
-    cancel: state === 'held' || (isPaidPurchase && !isDisputed),
+    cancel: state === 'held' || (isPaidPurchase && !isDisputed && !wasExchangedAgain),
     print: isPaidPurchase && holdReason === null,
   }
 }

@@ -30,8 +30,10 @@ export function useOrderControls(order: OrderDetails): OrderControls {
   }
 }
 
-export function OrderActions({ order, controls }: { order: OrderWithBuyer; controls: OrderControls }) {
-  const can = getAvailableActions(order)
+type ActionsProps = { order: OrderWithBuyer; replacements: readonly OrderDetails[]; controls: OrderControls }
+
+export function OrderActions({ order, replacements, controls }: ActionsProps) {
+  const can = getAvailableActions(order, replacements)
   const nextStep = can.hasProblem ? undefined : 'primary'
 
   const button = (label: string, onClick: () => unknown, variant?: 'primary' | 'link') => (

@@ -22,7 +22,7 @@ import { countRemovedUnits } from './order-timeline.ts'
 import { PaidDialog } from './paid-dialog.tsx'
 import { RefundDialog, RepaidDialog, ReturnDialog } from './refund-dialog.tsx'
 import { ReplacementDialog } from './replacement-dialog.tsx'
-import { ReplacementLinks } from './replacement-links.tsx'
+import { ReplacementLinks, useReplacements } from './replacement-links.tsx'
 import { TimelineSection, useHistory, useOrderEmails } from './timeline-section.tsx'
 
 const dialogs: Record<DialogName, ComponentType<{ state: DialogState }>> = {
@@ -74,6 +74,7 @@ function OpenDialog({ name, order }: { name: DialogName; order: OrderWithBuyer }
 
 function OrderDetailsPanel({ order, loadError }: { order: OrderWithBuyer } & Slots<'loadError'>) {
   const controls = useOrderControls(order)
+  const replacements = useReplacements(order)
   const emails = useOrderEmails(order)
   const { history, error: historyError } = useHistory(order)
 
@@ -88,8 +89,8 @@ function OrderDetailsPanel({ order, loadError }: { order: OrderWithBuyer } & Slo
       {loadError}
       <ActionError error={controls.error} />
       <OrderNotices order={order} controls={controls} emails={emails} />
-      <ReplacementLinks order={order} controls={controls} />
-      <OrderActions order={order} controls={controls} />
+      <ReplacementLinks order={order} replacements={replacements} controls={controls} />
+      <OrderActions order={order} replacements={replacements.orders} controls={controls} />
     </>
   )
 

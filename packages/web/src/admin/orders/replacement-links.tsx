@@ -60,8 +60,9 @@ export function ReplacementList({ orders, hasFailed }: Replacements) {
   ))
 }
 
-export function ReplacementLinks({ order, controls }: { order: OrderWithBuyer; controls: OrderControls }) {
-  const replacements = useReplacements(order)
+type LinksProps = { order: OrderWithBuyer; replacements: Replacements; controls: OrderControls }
+
+export function ReplacementLinks({ order, replacements, controls }: LinksProps) {
   const number = getReplacedNumber(order)
 
   return (

@@ -13,8 +13,10 @@ export interface ReturnRow {
   item: Item
   units: number
   /**
-   * `own`: the order's own item. `unsure`: the same, but a replacement for it was returned or canceled, so the customer
-   * may not have it. `exchanged`: a replacement's item. `unrecorded`: the same, and it's already back.
+   * - `own`: an item that this order sent.
+   * - `unsure`: an own item whose replacement was returned or canceled, so the customer may not have it.
+   * - `exchanged`: an item that a replacement sent.
+   * - `unrecorded`: an exchanged item that is back, but that the original doesn't count as returned yet.
    */
   kind: 'own' | 'unsure' | 'exchanged' | 'unrecorded'
 }

@@ -9,6 +9,7 @@ import {
   wasPaid,
 } from '@bazaar/contract'
 import { hasItemsToShip, isSaleIntact } from '@bazaar/contract/api/order-status'
+import { listSentItems } from '@bazaar/contract/api/sent-items'
 import { LRUCache } from 'lru-cache'
 import type { BuyerRecord } from '../../../orders/buyers/buyer-entry.ts'
 import type { PaymentBasics } from '../payments/basics.ts'
@@ -55,11 +56,13 @@ export class BuyerOrders {
     return (await settler.settle(order.number, true).catch(rethrowUnexpected)) ?? order
   }
 
-  /** The replacements that have shipped, or are about to. */
+  /** The replacements that are about to ship, or have shipped and weren't returned or replaced in turn. */
   async listReplacements(order: StoreOrder): Promise<LoggedOrder[]> {
     const replacements = order.packed ? await this.#deps.orders.listReplacements(order) : []
+    const items = listSentItems<LoggedOrder>(order, replacements)
+    const isKept = (other: LoggedOrder) => !other.replaces || items.some(item => item.order === other && item.kept > 0)
     return replacements.filter(other =>
-      other.packed ? other.state === 'placed' : hasItemsToShip(other) && isSaleIntact(order),
+      other.packed ? other.state === 'placed' && isKept(other) : hasItemsToShip(other) && isSaleIntact(order),
     )
   }
 
