@@ -387,6 +387,7 @@ t.test('only writes that are safe to repeat are repeated after an unknown outcom
     'putProducts',
     'beginCheckout',
     'refundOrder',
+    'createReplacement',
     'reconcileStore',
     'signIn',
   ]

@@ -116,7 +116,7 @@ t.test('an unused column that tells repeated names apart is proposed as the SKU'
   t.match(errors[0], /^row 3: "Taza" is also in row 2; if the SKUs are in "Código", .* "Código=SKU"$/)
 
   const withoutCodes = await read('Name,Price,Weight,Shelf\nMug,9,200,A1\nMug,12,300,A2')
-  t.strictSame(withoutCodes.errors, [`row 3: "Mug" is also in row 2; ${locationAdvice}`])
+  t.strictSame(withoutCodes.errors, ['row 3: "Mug" is also in row 2; remove one of them'])
 })
 
 t.test('Counted wins over a remembered stock column, and nothing is subtracted from it', async t => {

@@ -133,6 +133,44 @@ t.test('the plan warns of reordered options, a split product, and a missing opti
     'split into separate products: "Tour Tee"',
   ])
   t.strictSame(await getWarnings([redS, blueS], ['option 1 value']), [
-    'options and variants left as they are, because the file lacks a column for one option: "Tour Tee"',
+    'kept together with all options, because the file lacks a column for one (to remove it, keep its column empty): "Tour Tee"',
   ])
+})
+
+const summarize = ({ listings }) =>
+  listings.map(({ id, title, variants }) => `${id} "${title}": ${variants.map(({ name }) => name)}`)
+
+t.test('renaming an option in only some rows warns that the others leave the product', async t => {
+  const { warnings } = await planRows(teeShop, [{ ...redS, 'option 1 name': 'Shade' }])
+  t.strictSame(warnings, ['split into separate products: "Tour Tee"'])
+})
+
+t.test('rows that are split off get their own title, and stay a draft', async t => {
+  for (const listing of ['top', '']) {
+    const moved = [blueS, blueM].map(row => ({ ...row, listing, title: row.title.replace('Tee', 'Top') }))
+    const plan = await planRows(teeShop, [redS, redM, ...moved])
+    t.strictSame(summarize(plan), ['tee "Tour Tee": Red S,Red M', 'top "Top": Blue S,Blue M'])
+    t.strictSame([plan.listings[1].isDraft, plan.listings[1].images], [true, undefined])
+  }
+})
+
+t.test('in a handmade list, the names say which product a row belongs to', async t => {
+  const rows = ['Red S,Tee,30,Red,S', 'Red M,Tee,30,Red,M', 'Blue S,Tee,30,Blue,S', 'Blue M,Top,30,Blue,M']
+  const plan = await planText(teeShop, ['SKU,Name,Price,Color,Size', ...rows].join('\n'))
+  t.strictSame(summarize(plan), ['tee "Tee": Red S,Red M,Blue S', 'top "Top": Blue M'])
+})
+
+t.test("a missing option column doesn't lose the other edits", async t => {
+  const { listings } = await planRows(teeShop, [blueS, { ...redS, draft: 'no' }], ['option 1 value'])
+  t.strictSame(listings, [{ ...unchangedTee, isDraft: false }])
+})
+
+t.test("one variant's new title doesn't rename the page", async t => {
+  t.strictSame((await planRows(teeShop, [{ ...redS, title: 'Tee in red' }], ['listing title'])).listings, [])
+})
+
+t.test('a sorted Shopify export keeps its title', async t => {
+  const headers = 'Handle,Title,Option1 Name,Option1 Value,Option2 Name,Option2 Value,Variant SKU,Variant Price'
+  const plan = await planText(teeShop, `${headers}\ntee,,,Blue,,M,Blue M,30\ntee,Tour Tee,Color,Red,Size,S,Red S,30`)
+  t.strictSame([plan.changes, plan.listings], [[], []])
 })

@@ -60,6 +60,12 @@ export function findLocationHints(
     'these rows are locations, so keep the one that you ship from, or add up their quantities in one row if you ship from several',
   )
 
+  const countDistinct = (group: SelectedRow[], getText: typeof getPlace) => new Set(group.map(getText)).size
+  const areLocations = (group: SelectedRow[]) =>
+    table.columns.quantity.length > 0 &&
+    countDistinct(group, getPlace) > 1 &&
+    countDistinct(group, ({ row }) => row.get('price')) === 1
+
   const byName = [...Map.groupBy(rows, (_, index) => products[index]?.name)]
-  return new Map(byName.filter(([, group]) => new Set(group.map(getPlace)).size > 1).map(([name]) => [name, hint]))
+  return new Map(byName.filter(([, group]) => areLocations(group)).map(([name]) => [name, hint]))
 }

@@ -3,7 +3,7 @@ import { isSameText } from '../model/cell-values.ts'
 import { phrase } from '../model/phrase.ts'
 import type { ImportedListing, ImportedVariant, ShopListing } from '../model/types.ts'
 import { type ImportNote, quoteValue } from '../model/validation.ts'
-import { indexListingsBySku } from './match-listings.ts'
+import { indexListingsBySku, matchListings } from './match-listings.ts'
 import { missingValue } from './options.ts'
 import { isShopImage } from './plan-images.ts'
 
@@ -13,6 +13,10 @@ export interface SkuChanges {
   /** The SKUs that are on sale before the import. An export has only these. */
   active: ReadonlySet<string>
 }
+
+const keptOptionsLabel = phrase(
+  'kept together with all options, because the file lacks a column for one (to remove it, keep its column empty)',
+)
 
 export function fillGaps(
   fileListings: readonly ImportedListing[],
@@ -26,33 +30,74 @@ export function fillGaps(
     ...new Set(variants.flatMap(({ name }) => bySku.get(name) ?? [])),
   ]
 
-  const partsByOwner = Map.groupBy(fileListings.flatMap(findOwners), owner => owner)
+  const listings = fileListings.map(imported => {
+    const named = imported.hasOwnHandle ? byId.get(imported.handle) : undefined
+    return nameOptions(imported, named ?? findOwners(imported)[0])
+  })
+  const matches = new Map(matchListings(listings, shopListings).map(({ imported, existing }) => [imported, existing]))
+  const links = listings.flatMap(imported => findOwners(imported).map(owner => ({ owner, imported })))
+  const linksByOwner = Map.groupBy(links, ({ owner }) => owner)
+
   const keepsGrouping = (imported: ImportedListing) =>
     imported.variants.every(variant => staysInListing(imported, variant, bySku.get(variant.name), skus))
-  const regrouped = new Set(fileListings.filter(imported => !keepsGrouping(imported)).flatMap(findOwners))
+  const regrouped = new Set(listings.filter(imported => !keepsGrouping(imported)).flatMap(findOwners))
 
-  return fileListings.flatMap<ImportedListing>(imported => {
+  return listings.flatMap(imported => {
     const owners = findOwners(imported)
-    const named = imported.hasOwnHandle ? byId.get(imported.handle) : undefined
-    const lacksNames = imported.gaps.options.some(({ isNamed }) => !isNamed)
-    const existing = named && (owners.includes(named) || lacksNames) ? named : owners[0]
-    if (existing === undefined) return imported
+    const [owner] = owners
+    if (owner === undefined || owners.some(listing => regrouped.has(listing))) {
+      const existing = matches.has(imported) ? matches.get(imported) : owner
+      if (existing !== undefined) return fillListing(imported, existing, skus)
 
-    const isScattered = owners.length > 1 || partsByOwner.get(existing)?.length !== 1
-    const isRegrouped = owners.length === 0 || owners.some(owner => regrouped.has(owner))
-    const filled = fillListing(imported, existing, skus)
-    if (isRegrouped || !(isScattered || lacksOptionColumn(imported, existing))) return filled
-
-    if (imported.hasOwnHandle && lacksOptionColumn(imported, existing)) {
-      const label = phrase('options and variants left as they are, because the file lacks a column for one option')
-      warnings.push([label, quoteValue(existing.title)])
+      // Rows that are split off a draft don't go on sale by accident.
+      return owner?.isDraft && imported.gaps.emptyFields.includes('isDraft') ? { ...imported, isDraft: true } : imported
     }
 
     // The rows of products with the same title were read as one listing, whose details could belong to either.
     const { handle, format, title, gaps } = imported
-    const shared = owners.length > 1 ? { handle, format, title, gaps, imageUrls: [] } : filled
-    return imported.variants.map(variant => ({ ...shared, hasOwnHandle: false, options: [], variants: [variant] }))
+    if (owners.length > 1)
+      return toLooseRows({ handle, format, title, gaps, variants: imported.variants, imageUrls: [] })
+
+    const parts = linksByOwner.get(owner)?.map(link => link.imported) ?? []
+    const isOneGroup = parts.every(part => part.gaps === gaps && findOwners(part).length === 1)
+    if (!isOneGroup || (gaps.isLoneRow && !imported.hasOwnHandle))
+      return toLooseRows(fillListing(imported, owner, skus))
+    if (!lacksOptionColumn(imported, owner) || dropsOption(imported, owner)) return fillListing(imported, owner, skus)
+    if (imported !== parts[0]) return []
+
+    if (gaps.optionColumns.length > 0) warnings.push([keptOptionsLabel, quoteValue(owner.title)])
+    return fillListing({ ...imported, ...keepOptions(parts, owner) }, owner, skus)
   })
+}
+
+/** Only a product's first row has the names of its options. */
+function nameOptions(imported: ImportedListing, existing: ShopListing | undefined): ImportedListing {
+  const names = existing?.options.map(({ name }) => name) ?? []
+  const options = imported.options.map(({ name, values }, index) => {
+    const { number = 0, isNamed = true } = imported.gaps.options[index] ?? {}
+    return { name: isNamed || names.includes(name) ? name : (names[number - 1] ?? name), values }
+  })
+  return { ...imported, options }
+}
+
+/** `matchListings` returns each row without options to the listing that its SKU is in. */
+function toLooseRows(listing: Omit<ImportedListing, 'options' | 'hasOwnHandle'>): ImportedListing[] {
+  return listing.variants.map(variant => ({ ...listing, hasOwnHandle: false, options: [], variants: [variant] }))
+}
+
+/** Another system's file may describe a whole product with fewer options than the shop has for it. */
+function dropsOption({ gaps, options, variants }: ImportedListing, existing: ShopListing): boolean {
+  const isWhole = gaps.title === 'stated' && variants.length === existing.variants.length
+  return !gaps.isOwnExport && isWhole && options.length > 0
+}
+
+/** Without one of its options, a product was read in several `parts`. They get the shop's options back. */
+function keepOptions(parts: readonly ImportedListing[], existing: ShopListing): Partial<ImportedListing> {
+  const fileVariants = new Map(parts.flatMap(({ variants }) => variants.map(variant => [variant.name, variant])))
+  const variants = existing.variants
+    .filter(({ name }) => fileVariants.has(name))
+    .map(({ name, values }) => ({ ...fileVariants.get(name), name, values: [...values] }))
+  return { handle: existing.id, hasOwnHandle: true, options: [...existing.options], variants }
 }
 
 /** For each of the file's options, its index among the shop's, or -1. */
@@ -78,8 +123,11 @@ function staysInListing(
   { retitled }: SkuChanges,
 ): boolean {
   if (owner === undefined || owner.options.length === 0 || imported.format === 'woocommerce') return false
-  if (imported.hasOwnHandle ? imported.handle !== owner.id : retitled.has(name) && imported.variants.length > 1)
-    return false
+
+  // Without a handle, a row's title says which product it belongs to. Bazaar's export has a column for that.
+  const { hasOwnHandle, handle, gaps } = imported
+  const isMoved = gaps.isOwnExport ? gaps.handle === 'empty' : retitled.has(name)
+  if (hasOwnHandle ? handle !== owner.id : isMoved) return false
   if (lacksOptionColumn(imported, owner)) return true
 
   const current = owner.variants.find(variant => variant.name === name)?.values ?? []
@@ -90,15 +138,10 @@ function staysInListing(
 function fillListing(imported: ImportedListing, existing: ShopListing, skus: SkuChanges): ImportedListing {
   const { gaps, format, imageUrls } = imported
   const hasFirstRow = includesFirstRow(imported, existing, skus.active)
-  const options = imported.options.map(({ name, values }, index) => {
-    const { number = 0, isNamed = true } = gaps.options[index] ?? {}
-    return { name: isNamed ? name : (existing.options[number - 1]?.name ?? name), values }
-  })
-
-  const filled = { ...imported, options }
+  const filled = { ...imported }
   if (!changesTitle(imported, existing, hasFirstRow, skus)) filled.title = existing.title
 
-  // Another column, such as `Visible`, may have made it a draft.
+  // `isDraft` can be true although its cells are empty, because of another column, such as `Visible`.
   const emptyFields = hasFirstRow ? [] : gaps.emptyFields.filter(field => imported[field] !== true)
   for (const field of emptyFields) delete filled[field]
 
@@ -121,7 +164,7 @@ function includesFirstRow(
 }
 
 function changesTitle(
-  { gaps, variants, options }: ImportedListing,
+  { gaps, options }: ImportedListing,
   existing: ShopListing,
   hasFirstRow: boolean,
   { retitled }: SkuChanges,
@@ -130,5 +173,5 @@ function changesTitle(
   if (gaps.title !== 'derived') return gaps.title === 'stated'
 
   const gainsOptions = existing.options.length === 0 && options.length > 0
-  return gainsOptions || (gaps.hasFirstRow !== false && variants.every(({ name }) => retitled.has(name)))
+  return gainsOptions || existing.variants.every(({ name }) => retitled.has(name))
 }

@@ -2,7 +2,7 @@ import { listingFieldNames } from '@bazaar/contract/store/listing-rules'
 import { toSingleLine } from '../model/cell-values.ts'
 import type { ListingDetails, ListingGaps } from '../model/types.ts'
 import type { ProductField } from '../table/export-formats.ts'
-import { getHeaderNumber, getOptionColumns, type RowGroup } from '../table/groups.ts'
+import { getHeaderNumber, getOptionColumns, isOwnExport, type RowGroup } from '../table/groups.ts'
 import type { ProductTable } from '../table/table.ts'
 import type { FileOption } from './options.ts'
 
@@ -35,7 +35,9 @@ export function readGaps(
   return {
     hasFirstRow: findFirstRow(table, read),
     isLoneRow: variantCount === 1,
-    title: findTitleSource(table, read),
+    isOwnExport: isOwnExport(table),
+    handle: read('listing'),
+    title: findTitleSource(table, read, options.length > 0),
     gallery: read('images'),
     emptyFields: detailColumns.filter(([, fields]) => read(...fields) === 'empty').map(([field]) => field),
     optionColumns: getOptionColumns(table).map(column => getHeaderNumber(headers, column) || getHeading(column)),
@@ -57,11 +59,12 @@ function findFirstRow({ format }: ProductTable, read: FieldReader): boolean | nu
   return count('empty') > 2 && read('optionName') !== 'stated' ? false : null
 }
 
-function findTitleSource({ format }: ProductTable, read: FieldReader): ListingGaps['title'] {
+function findTitleSource(table: ProductTable, read: FieldReader, hasOptions: boolean): ListingGaps['title'] {
   if (read('listingTitle') === 'stated') return 'stated'
   if (read('title') !== 'stated') return 'missing'
-  if (format === 'shopify' || format === 'woocommerce') return 'stated'
+  if (table.format === 'shopify' || table.format === 'woocommerce') return 'stated'
+  if (hasOptions && !isOwnExport(table)) return 'stated'
 
-  // In an export without its `title` column, the SKUs under `name` are read as titles.
+  // If an export's `title` column was deleted, its SKUs are read as titles, which mustn't become the page's.
   return read('listingTitle') === 'empty' && read('sku') === 'stated' ? 'empty' : 'derived'
 }

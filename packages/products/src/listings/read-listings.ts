@@ -126,7 +126,8 @@ class ListingReader {
     const stated = allRows.map(row => row.get('listingTitle')).find(text => text !== '')
     const isPlatform = format === 'shopify' || format === 'woocommerce'
 
-    const title = stated ?? (isPlatform ? head.get('title') : findSharedTitle(rows.map(({ row }) => row)))
+    const titleRow = (format === 'shopify' && allRows.find(row => row.get('title') !== '')) || head
+    const title = stated ?? (isPlatform ? titleRow.get('title') : findSharedTitle(rows.map(({ row }) => row)))
     const hasLostItsProduct = format === 'shopify' ? title === '' : isVariationRow(head) && head.get('parent') !== ''
     if (hasLostItsProduct && columns.title.length > 0) {
       this.remarks.add(phrase("variants whose main product row isn't in the file"), head, name)

@@ -25,6 +25,10 @@ export function getOptionColumns({ columns, headers }: ProductTable): number[] {
   )
 }
 
+/** Recognizes Bazaar's own spreadsheet by its option columns too, in case its other columns were deleted. */
+export const isOwnExport = ({ format, headers }: ProductTable): boolean =>
+  format === 'bazaar' || (headers.includes('name') && headers.some(text => /^option \d value$/.test(text)))
+
 /** Returns each row's group. */
 export function groupRows(table: ProductTable, rows: readonly ProductRow[]): Map<ProductRow, RowGroup> {
   if (table.format === 'woocommerce') return groupByParent(rows)
