@@ -20,18 +20,11 @@ import { isSignedOut, loadShopInfo, shopInfo } from '../src/admin/state/shop-inf
 import { isTestMode, loadStoreInfo, productImages, storeInfo } from '../src/admin/state/store-info.ts'
 import { accessToken, saveAccessToken } from '../src/shared/storage.ts'
 import { mug, nowMs, openAdmin } from './fixtures/admin.ts'
-import { createFailure, mockApi } from './fixtures/api.ts'
+import { createFailure, delayResponse, mockApi } from './fixtures/api.ts'
 import { showTab } from './fixtures/timers.ts'
 
 const diskAlert = { kind: 'disk' }
 const describeShop = (...may: string[]) => ({ data: { may, now: nowMs } })
-
-/** Leaves the next request open. Returns a function that responds to it. */
-function delayResponse() {
-  const { promise, resolve } = Promise.withResolvers()
-  globalThis.fetch = () => promise
-  return (body: object) => resolve(Response.json(body))
-}
 
 /** Signs in with a visible tab. The shop answers each poll for changes with the current `changes`. */
 function watchChanges(t: Test) {

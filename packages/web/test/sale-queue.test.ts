@@ -12,12 +12,11 @@ import { dayMs } from '../src/shared/clock.ts'
 import { accessToken, getStorageKey, safeSessionStorage } from '../src/shared/storage.ts'
 import { mug, openAdmin } from './fixtures/admin.ts'
 import { createFailure, mockApi } from './fixtures/api.ts'
+import { resetLocalStorage, setLocalStorage } from './fixtures/local-storage.ts'
 
 const body = { data: { payment: 'cash' }, lines: [{ name: 'MUG', quantity: 1, price: 8.1 }] }
 const recorded = { data: { number: 7, total: 8.1, lines: body.lines } }
 const listKeys = (headers: Record<string, string>[]) => headers.flatMap(sent => sent['idempotency-key'] ?? [])
-const setStorage = (get: () => unknown) =>
-  Object.defineProperty(globalThis, 'localStorage', { get, configurable: true })
 
 function signIn(by: string, token = `token-of-${by}`): void {
   accessToken.value = token
@@ -32,12 +31,7 @@ async function sellMug(response: object = createFailure('UNAVAILABLE', {}, 503))
 }
 
 t.beforeEach(() => {
-  const storage: Record<string, string> = Object.create({
-    getItem: (key: string) => storage[key] ?? null,
-    setItem: (key: string, text: string) => Reflect.set(storage, key, text),
-    removeItem: (key: string) => delete storage[key],
-  })
-  setStorage(() => storage)
+  resetLocalStorage()
   loadSales()
   unauthorizedCount.value = 0
   signIn('anna')
@@ -167,7 +161,7 @@ t.test('with full or blocked storage, a sale is kept in memory and still recorde
     throw new Error('no storage')
   }
   for (const getStorage of [() => ({ setItem: fail }), fail]) {
-    setStorage(getStorage)
+    setLocalStorage(getStorage)
     await sellMug()
     t.ok(hasUnstoredSales())
 
