@@ -1,0 +1,95 @@
+import './fixtures/browser-globals.ts'
+import { registerHooks } from 'node:module'
+import t from 'tap'
+import { openAdmin } from './fixtures/admin.ts'
+import { createOrder, stripePayment, threeMugs, yesterday } from './fixtures/orders.ts'
+
+// Node.js can't load JSX, so this stands in for the one function that is needed from such a file.
+const source = 'export const formatDay = ms => new Date(ms).toISOString().slice(0, 10)'
+registerHooks({
+  load: (url, context, next) =>
+    url.endsWith('/order-labels.tsx') ? { format: 'module', source, shortCircuit: true } : next(url, context),
+})
+const { describeHistory } = await import('../src/admin/orders/order-timeline.ts')
+const { listWithdrawalSentences } = await import('../src/admin/orders/withdrawal-wording.ts')
+
+openAdmin()
+
+const online = { payment: stripePayment }
+
+/** Takes the log entries oldest first, unlike the server's response. */
+const tell = (details: object, ...entries: object[]) =>
+  describeHistory(createOrder(details), entries.toReversed() as never).map(({ text }) => text)
+
+t.test('the timeline says how an order was paid or reserved', async t => {
+  for (const [details, entry, text] of [
+    [{ data: { payment: 'card' } }, {}, 'Paid by card'],
+    [{ payment: { status: 'paidOutside' } }, {}, 'Paid outside Stripe'],
+    [{ ...online, total: 0 }, {}, 'Free order placed'],
+    [{ type: 'sell' }, {}, 'Items bought back'],
+    [{ replaces: { order: 4 } }, {}, 'Replacement created'],
+    [{}, { hold: 7200 }, 'Ordered, with 2 hours to pay'],
+    [{}, { hold: 90 }, 'Ordered, with 90 seconds to pay'],
+    [{}, { state: 'expired' }, 'The reservation expired, and the items were restocked'],
+  ]) {
+    t.strictSame(tell(details, entry), [text])
+  }
+})
+
+t.test('only an online order that was never paid ends as a closed checkout', async t => {
+  const cancel = (details: object, state: string) => tell(details, { state }, { change: { state: 'cancelled' } })[1]
+  t.equal(cancel(online, 'held'), 'Checkout closed without a payment')
+  t.equal(cancel(online, 'placed'), 'Canceled and restocked')
+  t.equal(cancel({}, 'held'), 'Canceled and restocked')
+})
+
+t.test('each change is told in one sentence', async t => {
+  const lines = [{ ...threeMugs, returned: 1 }]
+  const returnOne = { lines: [{ name: 'MUG', returned: 1 }] }
+
+  for (const [change, text, details = {}] of [
+    [{ hold: 900 }, 'Items reserved until the payment arrives', online],
+    [{ packed: true }, 'Ready for pickup', { payment: { delivery: { isPickup: true } } }],
+    [{ extras: [] }, 'Discounts or fees changed'],
+    [{ state: 'placed', extras: [], data: { payment: 'cash' } }, 'Paid'],
+    [{ lines: [{ name: 'MUG', quantity: 2 }] }, 'Changed to 2 × Mug'],
+    [returnOne, '1 × Mug returned and restocked', { lines }],
+    [{ ...returnOne, restock: false }, '1 × Mug removed', { lines, packed: false }],
+    [{ refunded: 5, refundMethod: 'card' }, '€5.00 refunded by card terminal'],
+    [{ refunded: 5, refundMethod: 'other' }, '€5.00 refunded by bank transfer or other'],
+    [{ refunded: 0, data: { refund: 'Late' } }, 'Reason for the refund: Late'],
+    [{ data: { dispute: null } }, 'Dispute closed', online],
+    [{ data: { missing: 'MUG' } }, 'An item was reported missing'],
+    [{ data: { missing: null } }, 'The missing item was found'],
+    [{ data: { pickedUpAt: yesterday } }, 'Picked up'],
+    [{ data: { pickedUpAt: null } }, 'Marked as not picked up'],
+    [{ data: { packer: 'ana' } }, 'Packing started'],
+    [{ packed: true, data: { packer: null } }, 'Shipped'],
+    [{ data: { dispute: 'custom field' } }, 'Additional details changed'],
+    [{ data: { gift: 'yes' } }, 'Additional details changed', online],
+  ]) {
+    t.strictSame(tell(details, { change }), [text])
+  }
+})
+
+t.test("withdrawals quote the customer's items, and only the timeline keeps a settled one", async t => {
+  const withdrawals = [
+    { at: '2026-12-01T00:00:00Z', isPartial: true, isSettled: true },
+    { at: '2026-12-02T00:00:00Z', isPartial: true },
+    { at: '2026-12-03T00:00:00Z', isPartial: false },
+  ]
+  const details = {
+    payment: { withdrawnAt: withdrawals[0].at, withdrawals },
+    withdrawnItems: [{ at: withdrawals[1].at, items: 'One mug' }],
+  }
+
+  t.strictSame(tell(details), [
+    'The customer withdrew from part of the order: details erased',
+    'The customer withdrew from part of the order: “One mug”',
+    'The customer withdrew from the contract',
+  ])
+  t.strictSame(listWithdrawalSentences(createOrder(details)), [
+    'The customer withdrew from part of the order on 2026-12-02: “One mug”.',
+    'The customer withdrew from the contract on 2026-12-03.',
+  ])
+})
