@@ -1,5 +1,6 @@
 import './fixtures/browser-globals.ts'
 import t from 'tap'
+import { setNow } from '../../../test/support/set-now.ts'
 import {
   cachedOrders,
   loadOrdersAwaitingRefund,
@@ -17,12 +18,14 @@ import {
 } from '../src/admin/orders/order-updates.ts'
 import { loadReadyPickups, markAsPickedUp, readyPickups } from '../src/admin/orders/pickups.ts'
 import { outboxNotices } from '../src/admin/state/outbox.ts'
+import { shopInfo } from '../src/admin/state/shop-info.ts'
 import { currentToast } from '../src/admin/ui/toast-state.ts'
 import { catchApiError } from '../src/shared/api.ts'
 import { syncServerClock } from '../src/shared/clock.ts'
 import { nowMs, openAdmin } from './fixtures/admin.ts'
 import { createFailure, mockApi } from './fixtures/api.ts'
 import { createOrder, lastPage, stripePayment, toNumbers, yesterday } from './fixtures/orders.ts'
+import { showTab } from './fixtures/timers.ts'
 
 const pickup = { ...stripePayment, delivery: { isPickup: true } }
 const changed = (details: object = {}) => ({ data: createOrder({ version: '"2"', ...details }) })
@@ -138,4 +141,20 @@ t.test('a dialog notices a new status or version, and a shipment that a withdraw
   t.equal(await check(assertSameStatus, { packed: true }), 'CHANGED')
   t.equal(await check(assertSameVersion, {}), undefined)
   t.equal(await check(assertSameVersion, { version: '"2"' }), 'CHANGED')
+})
+
+t.test('a change that is confirmed after more than ten minutes shows the changed order', async t => {
+  shopInfo.value = null
+  const wait = showTab(t)
+  let now = nowMs
+  setNow(t, () => now)
+  const [unavailable, reused] = [() => createFailure('UNAVAILABLE', {}, 503), () => createFailure('KEY_REUSED')]
+  const { requests } = mockApi(unavailable(), reused(), unavailable(), reused(), changed({ packed: true }))
+  const shipping = shipOrder(createOrder({ packed: false }))
+  now += 11 * 60_000
+  await wait(2)
+  await shipping
+
+  t.strictSame(requests.at(-1), ['GET /orders/7'])
+  t.strictSame([[...cachedOrders.value.keys()], cachedOrders.value.get(7)?.packed], [[7], true])
 })
