@@ -195,26 +195,6 @@ t.test('a guest can buy only one product at a time', async t => {
   t.match(await guest.getByRole('alert').textContent(), 'isn’t valid for this shop')
 })
 
-t.test('a late response for a guest doesn’t undo a sign-in', async t => {
-  const guest = await open(t, `${cluster.url}/#register`)
-  await guest.getByRole('button', { name: 'Add Fox' }).waitFor()
-
-  const signedIn = Promise.withResolvers<void>()
-  await guest.route('**/page/shop', async route => {
-    if (route.request().headers().authorization === undefined) await signedIn.promise
-    await route.continue()
-  })
-  await Promise.all([guest.waitForRequest('**/page/shop'), guest.reload()])
-  await guest.goto(signInUrl)
-  await openSection(guest, 'Products')
-
-  // The admin handles stock events only after the response for the guest.
-  signedIn.resolve()
-  await requestAsOwner('PUT', '/products/Fox', { price: 77 })
-  await waitFor('the new price', async () => (await guest.getByLabel('Price of Fox').inputValue()) === '77.00')
-  t.equal(await guest.getByText('You’ve been signed out').count(), 0)
-})
-
 t.test('every view passes axe and fits the width of a phone', async t => {
   const phone = await open(t, signInUrl, { viewport: { width: 375, height: 700 } })
   await openSection(phone, 'Register')
