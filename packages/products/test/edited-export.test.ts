@@ -174,3 +174,12 @@ t.test('a sorted Shopify export keeps its title', async t => {
   const plan = await planText(teeShop, `${headers}\ntee,,,Blue,,M,Blue M,30\ntee,Tour Tee,Color,Red,Size,S,Red S,30`)
   t.strictSame([plan.changes, plan.listings], [[], []])
 })
+
+t.test("archived variants don't prevent a rename, or dropping an option", async t => {
+  const shop = { ...teeShop, products: teeShop.products.slice(0, 2) }
+  const rows = [redS, redM].map(row => ({ ...row, title: row.title.replace('Tee', 'Top') }))
+  t.strictSame((await planRows(shop, rows, ['listing title'])).listings, [{ ...unchangedTee, title: 'Top' }])
+
+  const { listings } = await planText(shop, 'SKU,Name,Price,Listing,Size\nRed S,Tee,30,tee,S\nRed M,Tee,30,tee,M')
+  t.strictSame(listings[0].options, [{ name: 'Size', values: ['S', 'M'] }])
+})

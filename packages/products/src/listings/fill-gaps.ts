@@ -3,7 +3,7 @@ import { isSameText } from '../model/cell-values.ts'
 import { phrase } from '../model/phrase.ts'
 import type { ImportedListing, ImportedVariant, ShopListing } from '../model/types.ts'
 import { type ImportNote, quoteValue } from '../model/validation.ts'
-import { indexListingsBySku, matchListings } from './match-listings.ts'
+import { indexListingsBySku, isLooseRow, matchListings } from './match-listings.ts'
 import { missingValue } from './options.ts'
 import { isShopImage } from './plan-images.ts'
 
@@ -53,16 +53,18 @@ export function fillGaps(
       return owner?.isDraft && imported.gaps.emptyFields.includes('isDraft') ? { ...imported, isDraft: true } : imported
     }
 
-    // The rows of products with the same title were read as one listing, whose details could belong to either.
+    // The rows of products with the same title were read as one listing. Its details could be either's, so drop them.
     const { handle, format, title, gaps } = imported
     if (owners.length > 1)
       return toLooseRows({ handle, format, title, gaps, variants: imported.variants, imageUrls: [] })
 
+    // Nothing was regrouped on purpose, so a product whose rows were read apart stays together.
     const parts = linksByOwner.get(owner)?.map(link => link.imported) ?? []
     const isOneGroup = parts.every(part => part.gaps === gaps && findOwners(part).length === 1)
-    if (!isOneGroup || (gaps.isLoneRow && !imported.hasOwnHandle))
-      return toLooseRows(fillListing(imported, owner, skus))
-    if (!lacksOptionColumn(imported, owner) || dropsOption(imported, owner)) return fillListing(imported, owner, skus)
+    const isLoose = gaps.isLoneRow && isLooseRow(imported, owner)
+    if (!isOneGroup || isLoose) return toLooseRows(fillListing(imported, owner, skus))
+    if (!lacksOptionColumn(imported, owner) || dropsOption(imported, owner, skus))
+      return fillListing(imported, owner, skus)
     if (imported !== parts[0]) return []
 
     if (gaps.optionColumns.length > 0) warnings.push([keptOptionsLabel, quoteValue(owner.title)])
@@ -80,18 +82,18 @@ function nameOptions(imported: ImportedListing, existing: ShopListing | undefine
   return { ...imported, options }
 }
 
-/** `matchListings` returns each row without options to the listing that its SKU is in. */
+/** Takes away the rows' options, so that `matchListings` leaves each SKU in the listing that it's in. */
 function toLooseRows(listing: Omit<ImportedListing, 'options' | 'hasOwnHandle'>): ImportedListing[] {
   return listing.variants.map(variant => ({ ...listing, hasOwnHandle: false, options: [], variants: [variant] }))
 }
 
 /** Another system's file may describe a whole product with fewer options than the shop has for it. */
-function dropsOption({ gaps, options, variants }: ImportedListing, existing: ShopListing): boolean {
-  const isWhole = gaps.title === 'stated' && variants.length === existing.variants.length
+function dropsOption({ gaps, options, variants }: ImportedListing, existing: ShopListing, skus: SkuChanges): boolean {
+  const isWhole = gaps.title === 'stated' && variants.length >= listActiveSkus(existing, skus).length
   return !gaps.isOwnExport && isWhole && options.length > 0
 }
 
-/** Without one of its options, a product was read in several `parts`. They get the shop's options back. */
+/** If an option's column is missing, a product is read in several `parts`. This joins them under the shop's options. */
 function keepOptions(parts: readonly ImportedListing[], existing: ShopListing): Partial<ImportedListing> {
   const fileVariants = new Map(parts.flatMap(({ variants }) => variants.map(variant => [variant.name, variant])))
   const variants = existing.variants
@@ -137,7 +139,7 @@ function staysInListing(
 
 function fillListing(imported: ImportedListing, existing: ShopListing, skus: SkuChanges): ImportedListing {
   const { gaps, format, imageUrls } = imported
-  const hasFirstRow = includesFirstRow(imported, existing, skus.active)
+  const hasFirstRow = includesFirstRow(imported, existing, skus)
   const filled = { ...imported }
   if (!changesTitle(imported, existing, hasFirstRow, skus)) filled.title = existing.title
 
@@ -153,13 +155,9 @@ function fillListing(imported: ImportedListing, existing: ShopListing, skus: Sku
   return filled
 }
 
-function includesFirstRow(
-  { variants, gaps }: ImportedListing,
-  existing: ShopListing,
-  active: SkuChanges['active'],
-): boolean {
+function includesFirstRow({ variants, gaps }: ImportedListing, existing: ShopListing, skus: SkuChanges): boolean {
   const names = new Set(variants.map(({ name }) => name))
-  const isInFile = existing.variants.filter(({ name }) => active.has(name)).map(({ name }) => names.has(name))
+  const isInFile = listActiveSkus(existing, skus).map(name => names.has(name))
   return isInFile.every(Boolean) || (gaps.hasFirstRow ?? isInFile[0] === true)
 }
 
@@ -167,11 +165,14 @@ function changesTitle(
   { gaps, options }: ImportedListing,
   existing: ShopListing,
   hasFirstRow: boolean,
-  { retitled }: SkuChanges,
+  skus: SkuChanges,
 ): boolean {
   if (gaps.title === 'empty') return hasFirstRow
   if (gaps.title !== 'derived') return gaps.title === 'stated'
 
   const gainsOptions = existing.options.length === 0 && options.length > 0
-  return gainsOptions || existing.variants.every(({ name }) => retitled.has(name))
+  return gainsOptions || listActiveSkus(existing, skus).every(name => skus.retitled.has(name))
 }
+
+const listActiveSkus = ({ variants }: ShopListing, { active }: SkuChanges): string[] =>
+  variants.map(({ name }) => name).filter(name => active.has(name))

@@ -75,7 +75,7 @@ export function hasSameOptionNames(imported: ImportedListing, existing: ShopList
 }
 
 /** Whether a row says nothing about how SKUs are grouped. It must not split a listing that the seller has built. */
-function isLooseRow({ hasOwnHandle, variants, options }: ImportedListing, owner: ShopListing): boolean {
+export function isLooseRow({ hasOwnHandle, variants, options }: ImportedListing, owner: ShopListing): boolean {
   return !hasOwnHandle && variants.length === 1 && (options.length === 0 || owner.variants.length > 1)
 }
 

@@ -20,7 +20,7 @@ type CellSource = (column: number) => string[]
 
 /** Warns of products that go on sale although the file may mean to hide them. */
 export function findVisibilityWarnings(table: ProductTable, rows: readonly SelectedRow[]): string[] {
-  // Any file with a `Handle` column has Shopify's format. Only in Shopify's own export is every status column known.
+  // Any file with a `Handle` column is read as Shopify's. Only in Shopify's own export is every status column known.
   const isFromShopify = table.columns.available.length > 0 && table.columns.published.length > 0
   if (table.format === 'shopify' ? isFromShopify : table.format !== 'spreadsheet') return []
 
