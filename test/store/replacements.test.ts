@@ -258,6 +258,24 @@ t.test("a replacement is no sale in the report or the command's export, unless i
   t.strictSame(types, ['type', 'replacement', 'replacement', 'buy'])
 })
 
+t.test(
+  "a replacement's new country doesn't move the sale in the report, unlike a correction of the original",
+  async t => {
+    const { number, replace } = await sell()
+    const setCountry = async (edited: number, country: string) => {
+      await shop.requestOrThrow('PUT', `/orders/${edited}/address`, { address: { country } })
+      const response = await fetch(`${shop.url}/sales?payments=true`, {
+        headers: { authorization: `Bearer ${shop.adminToken}` },
+      })
+      return (await response.json()).payments.find(({ order }) => order === number).country
+    }
+
+    t.equal(await setCountry(number, 'FR'), 'FR')
+    t.equal(await setCountry(await replace(), 'AT'), 'FR')
+    t.equal(await setCountry(number, 'BE'), 'BE')
+  },
+)
+
 t.test("the customer's page has a replacement's items and tracking, unless it's canceled", async t => {
   const { page, L, replace, change } = await sell()
   const read = async () => (await getBuyerOrder(shop, page)).replacements

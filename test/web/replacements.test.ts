@@ -429,7 +429,8 @@ t.test('an open order shows a hold, and asks for a count, once an integration ca
 
   await page.getByText('This replacement is on hold.').waitFor()
   await page.getByText('its stock may be wrong. Count it.').waitFor()
-  t.equal(await button(page, 'Mark as shipped').or(button(page, 'Old item is back')).count(), 0)
+  t.equal(await button(page, 'Remove items').or(button(page, 'Old item is back')).count(), 0)
+  t.equal(await button(page, 'Mark as shipped').count(), 1, 'the seller may still owe it')
 })
 
 t.test("the customer's page shows the replacement, with its tracking first", async t => {
@@ -451,7 +452,9 @@ t.test('after a withdrawal, Refund starts with everything that the customer has'
   for (const wasReturned of [false, true]) {
     const sale = await sellAndExchange(1, wasReturned)
     await withdraw(store, { page: sale.page, name: 'Kim' })
-    await submit(await openTab(t, `orders/${sale.number}/refund`))
+    const tab = await openTab(t, `orders/${sale.number}`)
+    await button(tab, wasReturned ? 'Choose items to refund' : 'Refund €35.00').click()
+    await submit(tab)
     t.strictSame(await sale.readFigures(), figures('5/5/5', 0, '1/1', 35))
   }
 })

@@ -73,9 +73,14 @@ export class BuyerDirectory {
   }
 
   /** `by` is the name of the token. @throws BazaarError `WRONG_STATE` if the buyer has been erased */
-  async correct(number: number, change: BuyerChange, by: string | undefined): Promise<BuyerRecord> {
+  async correct(
+    number: number,
+    change: BuyerChange,
+    by: string | undefined,
+    isForReplacement = false,
+  ): Promise<BuyerRecord> {
     const author = this.#createAuthor(by)
-    return toBuyerRecord(await this.pages.edit(number, entry => correctBuyer(entry, change, author)))
+    return toBuyerRecord(await this.pages.edit(number, entry => correctBuyer(entry, change, author, isForReplacement)))
   }
 
   /** @throws BazaarError `WRONG_STATE` if the buyer has been erased */

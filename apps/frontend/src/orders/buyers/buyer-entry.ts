@@ -105,7 +105,12 @@ export function addCheckout(entry: BuyerEntry, details: CheckoutDetails): BuyerE
 }
 
 /** @throws BazaarError `WRONG_STATE` if the buyer has been erased */
-export function correctBuyer(entry: BuyerEntry, change: BuyerChange, author: Author): BuyerEntry {
+export function correctBuyer(
+  entry: BuyerEntry,
+  change: BuyerChange,
+  author: Author,
+  isForReplacement = false,
+): BuyerEntry {
   assertNotErased(entry)
 
   const buyer = mergeBuyer(entry.buyer ?? {}, change)
@@ -113,7 +118,10 @@ export function correctBuyer(entry: BuyerEntry, change: BuyerChange, author: Aut
 
   // Entering a name for the first time, as the Register does, corrects nothing.
   const history = entry.buyer === undefined ? entry.history : appendHistory(entry, { type: 'address', ...author })
-  return { ...entry, buyer, history }
+  if (buyer.address?.country === entry.buyer?.address?.country) return { ...entry, buyer, history }
+
+  // Sending a replacement to another country doesn't move the sale there in the tax report.
+  return { ...entry, buyer, history, saleCountry: isForReplacement ? getCountry(entry) : undefined }
 }
 
 /** @throws BazaarError `WRONG_STATE` if the buyer has been erased */
@@ -178,8 +186,8 @@ export function eraseBuyer(entry: BuyerEntry, author: Author): BuyerEntry {
   return { isErased: true, country: getCountry(entry), terms: entry.terms, history }
 }
 
-function getCountry({ buyer, country }: BuyerEntry): string | undefined {
-  return buyer?.address?.country ?? country
+function getCountry({ buyer, country, saleCountry }: BuyerEntry): string | undefined {
+  return saleCountry ?? buyer?.address?.country ?? country
 }
 
 function assertNotErased({ isErased }: BuyerEntry): void {

@@ -24,14 +24,15 @@ export function getAvailableActions(order: OrderWithBuyer, replacements: readonl
     markPaid: isUnpaid && payment?.status !== 'processing',
     reserve: isUnpaid && !isOnlineOrder(order),
     ship: hasItemsToShip(order) && (holdReason === null || holdReason === 'mismatch'),
-    shipAnyway: hasItemsToShip(order) && holdReason === 'withdrawn',
+    shipAnyway: hasItemsToShip(order) && (holdReason === 'withdrawn' || holdReason === 'original'),
     addToShip: isPaidPurchase && packed === undefined && hasParcel(order),
     unship: isPaidPurchase && packed === true && !isPickedUp(order),
     handOver: isAwaitingPickup(order),
     refund: canRefund(order) && !hasRefundButton,
-    return: isPaidPurchase && returnable > 0,
+    // Items removed from a waiting replacement would count as returned. Canceling it leaves the customer the old ones.
+    return: isPaidPurchase && !(order.replaces && !packed) && returnable > 0,
     replace: canReplace(order),
     cancel: state === 'held' || (isPaidPurchase && !isDisputed && !wasExchangedAgain),
-    print: isPaidPurchase && holdReason === null,
+    print: isPaidPurchase && (holdReason === null || holdReason === 'original'),
   }
 }

@@ -21,7 +21,8 @@ export function ExchangeSteps({ order, items, controls }: Props) {
   const isBusy = controls.isBusy || hasPendingRequest('/orders')
   const steps = [...items.flatMap(item => listItemSteps(order, item, items)), ...listMoneySteps(order, items)]
 
-  // The second click of a slow double click would restock another unit. The text in the key makes it a new button.
+  // A slow double click would restock two units. With its text in the key, the notice is replaced after the first,
+  // and the admin ignores a second click that lands on a new element.
   return steps.map(({ text, action, isNeutral }, index) => (
     <Notice key={`${index} ${text}`} isNeutral={isNeutral}>
       <p>{text}</p>

@@ -105,7 +105,10 @@ function describeWithdrawal({ order, variant, controls }: ProblemProps): Problem
 
   // Only the seller can tell from the customer's words what a partial withdrawal is worth.
   const amount = suggestRefundAmount(order, getDefaultSelection(order))
-  const mustChooseItems = isPartlyWithdrawn(order.payment) && amount === 0
+  const isUnclear = isPartlyWithdrawn(order.payment) && amount === 0
+
+  // A refund that was waived for a replacement is due again, which only the dialog works out.
+  const mustChooseItems = isUnclear || Boolean(order.packed && order.waived)
 
   const sentences = [
     ...listWithdrawalSentences(order),

@@ -42,6 +42,10 @@ export function ReplacementDialog({ state }: { state: DialogState }) {
   const lines = earlier.items.map(({ line }) => line)
   const { data: variantsBySku, error } = useAsyncData(() => fetchVariants(lines), [lines.length])
 
+  // A replacement from version 1.8 has its own address, which may be the newer one.
+  const hasOtherAddress = [order, ...earlier.orders].some(
+    ({ buyer, replaces }) => !replaces && buyer?.address && buyer.address.line1 !== original.buyer?.address?.line1,
+  )
   const title = t('Send a replacement')
 
   if (!canReplace(order)) {
@@ -122,6 +126,9 @@ export function ReplacementDialog({ state }: { state: DialogState }) {
         <h3>{t('Ship to')}</h3>
         {original.buyer && <BuyerAddress buyer={original.buyer} />}
       </div>
+      {hasOtherAddress && (
+        <Notice title={t('An earlier replacement has another address. You can edit the new one’s afterward.')} />
+      )}
       <p class="quiet">{t('This creates an order at no charge, and takes its items from stock.')}</p>
     </OrderDialog>
   )

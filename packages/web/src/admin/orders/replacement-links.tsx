@@ -69,7 +69,7 @@ export function ReplacementLinks({ order, replacements, controls }: LinksProps) 
     <>
       {order.isReplacementOnHold && hasItemsToShip(order) && (
         <Notice title={t('The original order was canceled, refunded, disputed, or withdrawn')}>
-          {t('This replacement is on hold. Cancel it to put its items back in stock.')}
+          {t('This replacement is on hold. Cancel it to restock its items, or ship it here if you still owe it.')}
         </Notice>
       )}
       {number === null ? (

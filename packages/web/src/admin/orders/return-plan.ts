@@ -123,7 +123,7 @@ export async function recordReturn(
 
 export const describeRows = (rows: readonly ReturnRow[]): string => rows.map(({ id, units }) => `${units} ${id}`).join()
 
-/** A step that someone else has already taken succeeds whatever the version. They may have taken the next ones too. */
+/** If someone else has already taken a step, the server reports no conflict. They may have taken the next ones too. */
 function assertSameReturns(expected: OrderDetails, actual: OrderDetails): void {
   const describe = (order: OrderDetails) => JSON.stringify([...selectAllItems(order), sumIssuedRefunds(order)])
   if (describe(expected) !== describe(actual)) throw new ApiRequestError('CHANGED', '')
