@@ -183,3 +183,14 @@ t.test("archived variants don't prevent a rename, or dropping an option", async 
   const { listings } = await planText(shop, 'SKU,Name,Price,Listing,Size\nRed S,Tee,30,tee,S\nRed M,Tee,30,tee,M')
   t.strictSame(listings[0].options, [{ name: 'Size', values: ['S', 'M'] }])
 })
+
+t.test("an archived variant's row doesn't stand in for a missing one", async t => {
+  const shop = { ...teeShop, products: teeShop.products.slice(0, 2) }
+  const { listings } = await planText(shop, 'SKU,Name,Price,Listing,Size\nRed S,Tee,30,tee,S\nBlue M,Tee,30,tee,M')
+  t.strictSame(listings, [{ ...unchangedTee, title: 'Tee' }])
+})
+
+t.test('some rows of an archived product keep its title and description', async t => {
+  const { listings } = await planRows({ ...teeShop, products: [] }, [blueS, blueM], ['listing title'])
+  t.strictSame(listings, [])
+})

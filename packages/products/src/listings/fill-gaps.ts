@@ -53,12 +53,12 @@ export function fillGaps(
       return owner?.isDraft && imported.gaps.emptyFields.includes('isDraft') ? { ...imported, isDraft: true } : imported
     }
 
-    // The rows of products with the same title were read as one listing. Its details could be either's, so drop them.
+    // Products with the same title were read as one. Ignore its description and photos, whose product is unknown.
     const { handle, format, title, gaps } = imported
     if (owners.length > 1)
       return toLooseRows({ handle, format, title, gaps, variants: imported.variants, imageUrls: [] })
 
-    // Nothing was regrouped on purpose, so a product whose rows were read apart stays together.
+    // No row moves its SKU. So the product stays together, even if its rows were read as several listings.
     const parts = linksByOwner.get(owner)?.map(link => link.imported) ?? []
     const isOneGroup = parts.every(part => part.gaps === gaps && findOwners(part).length === 1)
     const isLoose = gaps.isLoneRow && isLooseRow(imported, owner)
@@ -88,9 +88,9 @@ function toLooseRows(listing: Omit<ImportedListing, 'options' | 'hasOwnHandle'>)
 }
 
 /** Another system's file may describe a whole product with fewer options than the shop has for it. */
-function dropsOption({ gaps, options, variants }: ImportedListing, existing: ShopListing, skus: SkuChanges): boolean {
-  const isWhole = gaps.title === 'stated' && variants.length >= listActiveSkus(existing, skus).length
-  return !gaps.isOwnExport && isWhole && options.length > 0
+function dropsOption(imported: ImportedListing, existing: ShopListing, skus: SkuChanges): boolean {
+  const { gaps, options } = imported
+  return !gaps.isOwnExport && gaps.title === 'stated' && options.length > 0 && includesAllRows(imported, existing, skus)
 }
 
 /** If an option's column is missing, a product is read in several `parts`. This joins them under the shop's options. */
@@ -155,10 +155,16 @@ function fillListing(imported: ImportedListing, existing: ShopListing, skus: Sku
   return filled
 }
 
-function includesFirstRow({ variants, gaps }: ImportedListing, existing: ShopListing, skus: SkuChanges): boolean {
+function includesAllRows({ variants }: ImportedListing, existing: ShopListing, skus: SkuChanges): boolean {
   const names = new Set(variants.map(({ name }) => name))
-  const isInFile = listActiveSkus(existing, skus).map(name => names.has(name))
-  return isInFile.every(Boolean) || (gaps.hasFirstRow ?? isInFile[0] === true)
+  return listExpectedSkus(existing, skus).every(name => names.has(name))
+}
+
+function includesFirstRow(imported: ImportedListing, existing: ShopListing, skus: SkuChanges): boolean {
+  if (includesAllRows(imported, existing, skus)) return true
+
+  const [firstSku] = listExpectedSkus(existing, skus)
+  return imported.gaps.hasFirstRow ?? imported.variants.some(({ name }) => name === firstSku)
 }
 
 function changesTitle(
@@ -171,8 +177,12 @@ function changesTitle(
   if (gaps.title !== 'derived') return gaps.title === 'stated'
 
   const gainsOptions = existing.options.length === 0 && options.length > 0
-  return gainsOptions || listActiveSkus(existing, skus).every(name => skus.retitled.has(name))
+  return gainsOptions || listExpectedSkus(existing, skus).every(name => skus.retitled.has(name))
 }
 
-const listActiveSkus = ({ variants }: ShopListing, { active }: SkuChanges): string[] =>
-  variants.map(({ name }) => name).filter(name => active.has(name))
+/** The SKUs that a complete file has rows for. Archived ones count only if the whole product is archived. */
+function listExpectedSkus({ variants }: ShopListing, { active }: SkuChanges): string[] {
+  const names = variants.map(({ name }) => name)
+  const activeNames = names.filter(name => active.has(name))
+  return activeNames.length > 0 ? activeNames : names
+}
