@@ -26,7 +26,9 @@ export function ExchangeSteps({ order, items, controls }: Props) {
   return steps.map(({ text, action, isNeutral }, index) => (
     <Notice key={`${index} ${text}`} isNeutral={isNeutral}>
       <p>{text}</p>
-      {action && <Button disabled={isBusy} onClick={() => controls.run(action[1])} label={action[0]} />}
+      {action && (
+        <Button class="exchange-step" disabled={isBusy} onClick={() => controls.run(action[1])} label={action[0]} />
+      )}
     </Notice>
   ))
 }
