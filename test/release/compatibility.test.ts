@@ -54,7 +54,7 @@ t.test('an order log locks out older releases, and the log of a newer release is
   const stateBefore = readReplicaState(shop)
 
   const expectedError =
-    /the log has format 99, but this release of Bazaar only reads formats up to \d: install release 9\.1\.0 or later/
+    /the log has format 99, but this release of Bazaar only reads formats up to \d+: install release 9\.1\.0 or later/
   assertShape(t, await shop.run('up', '-d'), { status: 1, stdout: expectedError })
   assertShape(t, await shop.run('recover'), { status: 1, stderr: expectedError })
   t.strictSame(readReplicaState(shop), stateBefore)

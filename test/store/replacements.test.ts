@@ -264,10 +264,8 @@ t.test(
     const { number, replace } = await sell()
     const setCountry = async (edited: number, country: string) => {
       await shop.requestOrThrow('PUT', `/orders/${edited}/address`, { address: { country } })
-      const response = await fetch(`${shop.url}/sales?payments=true`, {
-        headers: { authorization: `Bearer ${shop.adminToken}` },
-      })
-      return (await response.json()).payments.find(({ order }) => order === number).country
+      const { payments } = await shop.request('GET', '/sales?payments=true&from=2020-01-01&to=2099-12-31')
+      return payments.find(({ order }) => order === number).country
     }
 
     t.equal(await setCountry(number, 'FR'), 'FR')

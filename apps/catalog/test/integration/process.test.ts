@@ -202,7 +202,7 @@ t.test('a snapshot that is corrupt or belongs to another log is discarded', asyn
   second.kill('SIGTERM')
   await second.exited
 
-  writeFileSync(path, readFileSync(path, 'utf8').replace('"quantity":100', '"quantity":900'))
+  writeFileSync(path, readFileSync(path, 'utf8').replace('"balance":100', '"balance":900'))
   const third = start()
   await waitFor('ready', third.isReady)
   t.equal((await third.client.product('Tux', 14)).data?.quantity, 100)
