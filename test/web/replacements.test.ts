@@ -431,6 +431,9 @@ t.test('an open order shows a hold, and asks for a count, once an integration ca
   await page.getByText('its stock may be wrong. Count it.').waitFor()
   t.equal(await button(page, 'Remove items').or(button(page, 'Old item is back')).count(), 0)
   t.equal(await button(page, 'Mark as shipped').count(), 1, 'the seller may still owe it')
+
+  await page.locator('.more-actions').getByRole('link', { name: 'Packing slip' }).click()
+  await page.locator('.slip').waitFor()
 })
 
 t.test("the customer's page shows the replacement, with its tracking first", async t => {

@@ -21,7 +21,7 @@ export interface BuyerEntry {
   readonly hasCheckout?: true
   /** The country for the tax report, if `buyer` has no address. */
   readonly country?: string
-  /** The country that the sale was shipped to. Set once the address has been changed for a replacement. */
+  /** The country that the sale was shipped to. Set only if a replacement goes to another country. */
   readonly saleCountry?: string | undefined
   readonly language?: string
   readonly orderUrl?: string

@@ -36,7 +36,7 @@ export interface BuyerRecord {
   readonly payerName?: string | undefined
   readonly note: string | null
   readonly isErased: boolean
-  /** The country of the shipping address, or else that of the billing address. */
+  /** The country that the sale was shipped to, or else that of the billing address. */
   readonly country: string | null
   /** The language in which the buyer used the storefront. */
   readonly language: string | null

@@ -29,7 +29,7 @@ export function getAvailableActions(order: OrderWithBuyer, replacements: readonl
     unship: isPaidPurchase && packed === true && !isPickedUp(order),
     handOver: isAwaitingPickup(order),
     refund: canRefund(order) && !hasRefundButton,
-    // Items removed from a waiting replacement would count as returned. Canceling it leaves the customer the old ones.
+    // A waiting replacement is canceled instead, because removed items would count as returned.
     return: isPaidPurchase && !(order.replaces && !packed) && returnable > 0,
     replace: canReplace(order),
     cancel: state === 'held' || (isPaidPurchase && !isDisputed && !wasExchangedAgain),

@@ -47,7 +47,7 @@ export function OrderActions({ order, replacements, controls }: ActionsProps) {
   const reserveLabel = order.state === 'held' ? t('Extend reservation') : t('Reserve again')
 
   // A lone button below a warning would look like the way to resolve it.
-  const isSlipProminent = !can.hasProblem || can.ship
+  const isSlipProminent = can.ship || !(can.hasProblem || can.shipAnyway)
   const slipLink = { href: buildHref('ship', 'slips', order.number), label: t('Packing slip') }
 
   return (

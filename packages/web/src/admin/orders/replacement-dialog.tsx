@@ -11,6 +11,7 @@ import { fetchListingBySku } from '../state/listing-state.ts'
 import { finishedListeners, hasPendingRequest, sendMutation } from '../state/outbox.ts'
 import { areProductsLoaded, products } from '../state/product-state.ts'
 import { route } from '../state/router.ts'
+import { formatAddressLines } from '../ui/addresses.ts'
 import { Checkbox } from '../ui/form.tsx'
 import { Notice } from '../ui/layout.tsx'
 import { showToast } from '../ui/toast-state.ts'
@@ -43,8 +44,9 @@ export function ReplacementDialog({ state }: { state: DialogState }) {
   const { data: variantsBySku, error } = useAsyncData(() => fetchVariants(lines), [lines.length])
 
   // A replacement from version 1.8 has its own address, which may be the newer one.
+  const address = formatAddressLines(original.buyer).join()
   const hasOtherAddress = [order, ...earlier.orders].some(
-    ({ buyer, replaces }) => !replaces && buyer?.address && buyer.address.line1 !== original.buyer?.address?.line1,
+    ({ buyer, replaces }) => !replaces && buyer?.address && formatAddressLines(buyer).join() !== address,
   )
   const title = t('Send a replacement')
 
@@ -127,7 +129,7 @@ export function ReplacementDialog({ state }: { state: DialogState }) {
         {original.buyer && <BuyerAddress buyer={original.buyer} />}
       </div>
       {hasOtherAddress && (
-        <Notice title={t('An earlier replacement has another address. You can edit the new one’s afterward.')} />
+        <Notice title={t('An earlier replacement has another address. Check the address before you ship this one.')} />
       )}
       <p class="quiet">{t('This creates an order at no charge, and takes its items from stock.')}</p>
     </OrderDialog>

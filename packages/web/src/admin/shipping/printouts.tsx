@@ -1,6 +1,7 @@
 /** The screens that a packer prints: packing slips and the pick list. */
 
 import type { OrderWithBuyer } from '@bazaar/contract'
+import { getHoldReason } from '@bazaar/contract/api/order-status'
 import { describeObstacle } from '@bazaar/products'
 import { useLayoutEffect } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
@@ -44,11 +45,12 @@ export function BatchSlips({ isPickup }: { isPickup: boolean }) {
   )
 }
 
-/** One order's slip. It can be printed again after shipping, but not while the order is on hold or canceled. */
+/** One order's slip. An order that is canceled or on hold has none, except a replacement that may still be owed. */
 export function SingleSlip({ number }: { number: number }) {
   const order = cachedOrders.value.get(number)
   const isFulfilled = order?.state === 'placed' && order.packed !== false && order.payment?.dispute === undefined
-  const obstacle = order === undefined || isFulfilled ? null : describeObstacle(order)
+  const obstacle =
+    order === undefined || isFulfilled || getHoldReason(order) === 'original' ? null : describeObstacle(order)
 
   return (
     <Slips
