@@ -194,3 +194,13 @@ t.test('some rows of an archived product keep its title and description', async 
   const { listings } = await planRows({ ...teeShop, products: [] }, [blueS, blueM], ['listing title'])
   t.strictSame(listings, [])
 })
+
+t.test("deleting an export's first row clears nothing, even if its variant has since been archived", async t => {
+  const { listings } = await planRows({ ...teeShop, products: teeShop.products.slice(1) }, [redM, blueS, blueM])
+  t.strictSame(listings, [])
+})
+
+t.test('rows that name their listing stay in it, even if they differ only in a missing option', async t => {
+  const { listings } = await planText(teeShop, 'SKU,Name,Price,Listing,Size\nRed S,Tee,30,tee,S\nBlue S,Tee,30,tee,S')
+  t.strictSame(listings, [{ ...unchangedTee, title: 'Tee' }])
+})

@@ -53,7 +53,7 @@ export function fillGaps(
       return owner?.isDraft && imported.gaps.emptyFields.includes('isDraft') ? { ...imported, isDraft: true } : imported
     }
 
-    // Products with the same title were read as one. Ignore its description and photos, whose product is unknown.
+    // Products with the same title were read as one. Ignore the description and photos, which could be either's.
     const { handle, format, title, gaps } = imported
     if (owners.length > 1)
       return toLooseRows({ handle, format, title, gaps, variants: imported.variants, imageUrls: [] })
@@ -90,7 +90,8 @@ function toLooseRows(listing: Omit<ImportedListing, 'options' | 'hasOwnHandle'>)
 /** Another system's file may describe a whole product with fewer options than the shop has for it. */
 function dropsOption(imported: ImportedListing, existing: ShopListing, skus: SkuChanges): boolean {
   const { gaps, options } = imported
-  return !gaps.isOwnExport && gaps.title === 'stated' && options.length > 0 && includesAllRows(imported, existing, skus)
+  const isWhole = gaps.title === 'stated' && hasRowsFor(imported, listExpectedSkus(existing, skus))
+  return !gaps.isOwnExport && isWhole && options.length > 0
 }
 
 /** If an option's column is missing, a product is read in several `parts`. This joins them under the shop's options. */
@@ -128,7 +129,8 @@ function staysInListing(
 
   // Without a handle, a row's title says which product it belongs to. Bazaar's export has a column for that.
   const { hasOwnHandle, handle, gaps } = imported
-  const isMoved = gaps.isOwnExport ? gaps.handle === 'empty' : retitled.has(name)
+  const isGroupedByHandle = gaps.handle === 'stated' && gaps.optionColumns.length > 0
+  const isMoved = gaps.isOwnExport ? gaps.handle === 'empty' : !isGroupedByHandle && retitled.has(name)
   if (hasOwnHandle ? handle !== owner.id : isMoved) return false
   if (lacksOptionColumn(imported, owner)) return true
 
@@ -155,16 +157,16 @@ function fillListing(imported: ImportedListing, existing: ShopListing, skus: Sku
   return filled
 }
 
-function includesAllRows({ variants }: ImportedListing, existing: ShopListing, skus: SkuChanges): boolean {
+function hasRowsFor({ variants }: ImportedListing, skus: readonly string[]): boolean {
   const names = new Set(variants.map(({ name }) => name))
-  return listExpectedSkus(existing, skus).every(name => names.has(name))
+  return skus.every(sku => names.has(sku))
 }
 
 function includesFirstRow(imported: ImportedListing, existing: ShopListing, skus: SkuChanges): boolean {
-  if (includesAllRows(imported, existing, skus)) return true
+  const allSkus = existing.variants.map(({ name }) => name)
+  if (hasRowsFor(imported, allSkus)) return true
 
-  const [firstSku] = listExpectedSkus(existing, skus)
-  return imported.gaps.hasFirstRow ?? imported.variants.some(({ name }) => name === firstSku)
+  return imported.gaps.hasFirstRow ?? hasRowsFor(imported, listExpectedSkus(existing, skus).slice(0, 1))
 }
 
 function changesTitle(
