@@ -423,7 +423,8 @@ t.test('Return items and Cancel order take back the L', async t => {
 
 t.test('an open order shows a hold, and asks for a count, once an integration cancels the original', async t => {
   const { number, replace, change } = await sell()
-  await visit(`orders/${await replace()}`)
+  const replacement = await replace()
+  await visit(`orders/${replacement}`)
   await button(page, 'Old item is back').waitFor()
   await change(number, { state: 'cancelled' })
 
@@ -434,6 +435,12 @@ t.test('an open order shows a hold, and asks for a count, once an integration ca
 
   await page.locator('.more-actions').getByRole('link', { name: 'Packing slip' }).click()
   await page.locator('.slip').waitFor()
+  t.equal(await page.getByText(`Order #${replacement} is on hold because`).count(), 1)
+
+  await page.evaluate("dispatchEvent(new Event('beforeprint'))")
+  await change(replacement, { state: 'cancelled' })
+  await visit('ship')
+  await page.getByText(`Throw away #${replacement},`).waitFor()
 })
 
 t.test("the customer's page shows the replacement, with its tracking first", async t => {

@@ -21,7 +21,7 @@ export interface BuyerEntry {
   readonly hasCheckout?: true
   /** The country for the tax report, if `buyer` has no address. */
   readonly country?: string
-  /** The country that the sale was shipped to. Set only if a replacement goes to another country. */
+  /** The country that the sale was shipped to. Set once a replacement's country is changed. */
   readonly saleCountry?: string | undefined
   readonly language?: string
   readonly orderUrl?: string

@@ -9,12 +9,12 @@ import { getUnreturnedLines } from '../orders/order-helpers.ts'
 import { Button } from '../ui/button.tsx'
 import { Notice } from '../ui/layout.tsx'
 import { getAddressChecksum } from './address-checksum.ts'
-import { canShip, formatOrderNumbers } from './ship-orders.ts'
+import { canShip, formatOrderNumbers, isHeldReplacement } from './ship-orders.ts'
 
 const printedContents = persistedSignal<ReadonlyMap<number, string>>('printed', new Map(), safeLocalStorage)
 
 export function rememberPrintedSlips(orders: readonly OrderWithBuyer[]): void {
-  const contents = orders.filter(canShip).map(order => [order.number, serializeContent(order)] as const)
+  const contents = orders.filter(hasSlip).map(order => [order.number, serializeContent(order)] as const)
   printedContents.value = new Map([...printedContents.peek(), ...contents])
 }
 
@@ -34,11 +34,13 @@ export function OutdatedSlipsNotice() {
   )
 }
 
+const hasSlip = (order: OrderWithBuyer): boolean => canShip(order) || isHeldReplacement(order)
+
 const isShipped = ({ state, packed }: OrderWithBuyer): boolean => state === 'placed' && packed === true
 
 function isOutdated(order: OrderWithBuyer): boolean {
   if (isShipped(order)) return false
-  return !canShip(order) || printedContents.value.get(order.number) !== serializeContent(order)
+  return !hasSlip(order) || printedContents.value.get(order.number) !== serializeContent(order)
 }
 
 /** Loads the printed orders that have left the list, since they may have been canceled instead of shipped. */
@@ -61,5 +63,6 @@ function forget(numbers: readonly number[]): void {
 function serializeContent(order: OrderWithBuyer): string {
   const addressChecksum = order.buyer?.address ? [getAddressChecksum(order)] : []
   const lines = getUnreturnedLines(order).map(({ name, units }) => ({ name, units }))
-  return JSON.stringify([order.data?.note, lines, ...addressChecksum])
+  const hold = isHeldReplacement(order) ? ['held'] : []
+  return JSON.stringify([order.data?.note, lines, ...addressChecksum, ...hold])
 }

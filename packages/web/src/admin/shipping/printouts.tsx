@@ -1,7 +1,6 @@
 /** The screens that a packer prints: packing slips and the pick list. */
 
 import type { OrderWithBuyer } from '@bazaar/contract'
-import { getHoldReason } from '@bazaar/contract/api/order-status'
 import { describeObstacle } from '@bazaar/products'
 import { useLayoutEffect } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
@@ -22,6 +21,7 @@ import { PrintPage, type PrintPageProps } from './print-page.tsx'
 import { selectedNumbers, targetOrders } from './selection.ts'
 import {
   getNotes,
+  isHeldReplacement,
   lacksAddress,
   lacksExpectedAddress,
   maxBatchOrders,
@@ -49,16 +49,12 @@ export function BatchSlips({ isPickup }: { isPickup: boolean }) {
 export function SingleSlip({ number }: { number: number }) {
   const order = cachedOrders.value.get(number)
   const isFulfilled = order?.state === 'placed' && order.packed !== false && order.payment?.dispute === undefined
-  const obstacle =
-    order === undefined || isFulfilled || getHoldReason(order) === 'original' ? null : describeObstacle(order)
+  const obstacle = order === undefined || isFulfilled ? null : describeObstacle(order)
+  const hasSlip = order !== undefined && (obstacle === null || isHeldReplacement(order))
 
   return (
-    <Slips
-      orders={order && !obstacle ? [order] : []}
-      load={() => loadRoutedOrder(number)}
-      backHref={buildHref('orders', number)}
-    >
-      {obstacle && <Notice title={t('Don’t ship this order')}>{obstacle}</Notice>}
+    <Slips orders={hasSlip ? [order] : []} load={() => loadRoutedOrder(number)} backHref={buildHref('orders', number)}>
+      {obstacle && <Notice title={hasSlip ? undefined : t('Don’t ship this order')}>{obstacle}</Notice>}
     </Slips>
   )
 }

@@ -15,6 +15,10 @@ export const maxBatchOrders = 500
 /** Whether an order may leave the building: it's paid, has items left to ship, and isn't on hold. */
 export const canShip = (order: OrderWithBuyer): boolean => hasItemsToShip(order) && getHoldReason(order) === null
 
+/** The seller may still owe it, and can ship it from its order. */
+export const isHeldReplacement = (order: OrderWithBuyer): boolean =>
+  hasItemsToShip(order) && getHoldReason(order) === 'original'
+
 export const lacksAddress = (order: OrderWithBuyer): boolean => !isForPickup(order) && !order.buyer?.address?.line1
 
 /** Online orders and replacements get an address for every parcel. Other orders may have theirs in another system. */
