@@ -204,3 +204,17 @@ t.test('rows that name their listing stay in it, even if they differ only in a m
   const { listings } = await planText(teeShop, 'SKU,Name,Price,Listing,Size\nRed S,Tee,30,tee,S\nBlue S,Tee,30,tee,S')
   t.strictSame(listings, [{ ...unchangedTee, title: 'Tee' }])
 })
+
+t.test("a row that doesn't fit into another product leaves its own product's title alone", async t => {
+  const variants = ['Green S', 'Green M'].map(name => ({ name, values: name.split(' ') }))
+  const options = [{ name: 'Color', values: ['Green'] }, unchangedTee.options[1]]
+  const shop = {
+    products: [...teeShop.products, ...variants.map(({ name }) => ({ name, title: name, price: 30, quantity: 5 }))],
+    listings: [...teeShop.listings, { ...teeShop.listings[0], id: 'top', title: 'Top', options, variants }],
+  }
+  const { listings } = await planText(shop, 'SKU,Name,Price,Listing,Size\nRed S,Tee,30,tee,S\nGreen S,Tee,30,tee,S')
+  t.strictSame(
+    listings.map(({ id }) => id),
+    ['tee'],
+  )
+})

@@ -38,8 +38,12 @@ export function fillGaps(
   const links = listings.flatMap(imported => findOwners(imported).map(owner => ({ owner, imported })))
   const linksByOwner = Map.groupBy(links, ({ owner }) => owner)
 
+  // If a group of rows was read as several listings, they share their `gaps`, but only the first has the handle.
+  const groupHandles = new Map(listings.filter(part => part.hasOwnHandle).map(({ gaps, handle }) => [gaps, handle]))
   const keepsGrouping = (imported: ImportedListing) =>
-    imported.variants.every(variant => staysInListing(imported, variant, bySku.get(variant.name), skus))
+    imported.variants.every(variant =>
+      staysInListing(imported, variant, bySku.get(variant.name), groupHandles.get(imported.gaps), skus),
+    )
   const regrouped = new Set(listings.filter(imported => !keepsGrouping(imported)).flatMap(findOwners))
 
   return listings.flatMap(imported => {
@@ -123,14 +127,14 @@ function staysInListing(
   imported: ImportedListing,
   { name, values }: ImportedVariant,
   owner: ShopListing | undefined,
+  groupHandle: string | undefined,
   { retitled }: SkuChanges,
 ): boolean {
   if (owner === undefined || owner.options.length === 0 || imported.format === 'woocommerce') return false
 
   // Without a handle, a row's title says which product it belongs to. Bazaar's export has a column for that.
   const { hasOwnHandle, handle, gaps } = imported
-  const isGroupedByHandle = gaps.handle === 'stated' && gaps.optionColumns.length > 0
-  const isMoved = gaps.isOwnExport ? gaps.handle === 'empty' : !isGroupedByHandle && retitled.has(name)
+  const isMoved = gaps.isOwnExport ? gaps.handle === 'empty' : groupHandle !== owner.id && retitled.has(name)
   if (hasOwnHandle ? handle !== owner.id : isMoved) return false
   if (lacksOptionColumn(imported, owner)) return true
 
