@@ -57,7 +57,7 @@ export function fillGaps(
       return owner?.isDraft && imported.gaps.emptyFields.includes('isDraft') ? { ...imported, isDraft: true } : imported
     }
 
-    // Products with the same title were read as one. Ignore the description and photos, which could be either's.
+    // Products with the same title were read as one. The description and photos could belong to either, so drop them.
     const { handle, format, title, gaps } = imported
     if (owners.length > 1)
       return toLooseRows({ handle, format, title, gaps, variants: imported.variants, imageUrls: [] })

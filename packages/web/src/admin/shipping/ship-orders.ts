@@ -15,7 +15,7 @@ export const maxBatchOrders = 500
 /** Whether an order may leave the building: it's paid, has items left to ship, and isn't on hold. */
 export const canShip = (order: OrderWithBuyer): boolean => hasItemsToShip(order) && getHoldReason(order) === null
 
-/** The seller may still owe it, and can ship it from its order. */
+/** A replacement on hold can be shipped from its own page, because the seller may still owe it. */
 export const isHeldReplacement = (order: OrderWithBuyer): boolean =>
   hasItemsToShip(order) && getHoldReason(order) === 'original'
 
