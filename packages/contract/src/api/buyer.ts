@@ -2,10 +2,8 @@ import Type, { type Static } from 'typebox'
 import { member, nullable, optional } from '../util/schema.ts'
 import { strictObject } from './fields.ts'
 import { maxBuyerFieldLength, maxNoteLength } from './limits.ts'
-import { taxNotes } from './money.ts'
 import { OrderDetails } from './order.ts'
 import { examplePaidOrder } from './order-examples.ts'
-import { hasItemsToShip, type StatusOrder } from './order-status.ts'
 
 // The order log can't be erased, so nothing in this file may appear in it, or in the events that are made from it.
 
@@ -117,6 +115,9 @@ export const WithdrawnItems = Type.Object({
 
 export type WithdrawnItems = Static<typeof WithdrawnItems>
 
+/** What a store can say about the tax on its prices. */
+export const taxNotes = ['included', 'excluded', 'not-charged', 'small-business-de', 'custom', 'none'] as const
+
 /** The store's settings that an order shows, as they were at its checkout. */
 export const OrderTerms = Type.Object({
   deliveryText: Type.String({
@@ -161,9 +162,4 @@ export interface BuyerHistoryEntry {
   readonly by: string | null
   /** Set if the shop erased the buyer by itself. */
   readonly isAutomatic?: true
-}
-
-/** A buyer's data is needed while their order is reserved, or has items to ship. */
-export function canEraseBuyer(order: StatusOrder): boolean {
-  return order.state !== 'held' && !hasItemsToShip(order)
 }

@@ -58,3 +58,12 @@ export const maxNamesPerRequest = 100
 /** These limits keep the store's settings small enough to send to every visitor. */
 export const maxPolicies = 10
 export const maxShippingMethods = 20
+
+/** The longest carrier name. The order log repeats it in every later entry of the order. */
+export const maxCarrierLength = 60
+
+/** The longest tracking number. The barcode on a USPS or FedEx label has up to 34 digits. */
+export const maxTrackingNumberLength = 64
+
+/** Letters and digits, with the separators that carriers print between them. */
+export const trackingNumberPattern: string = `^[A-Za-z0-9][A-Za-z0-9 ./_-]{0,${maxTrackingNumberLength - 1}}$`

@@ -1,9 +1,6 @@
 import type { Extra, OrderDetails, OrderLine, RefundPurpose } from './order.ts'
 import type { OrderPayment, PaymentDetails } from './order-payment.ts'
 
-/** What a store can say about the tax on its prices. */
-export const taxNotes = ['included', 'excluded', 'not-charged', 'small-business-de', 'custom', 'none'] as const
-
 /** Sums of money are exact up to this many decimal places. A price with more, such as 1/3, is rounded. */
 const maxDecimals = 9
 

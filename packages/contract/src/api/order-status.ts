@@ -59,6 +59,11 @@ export function hasItemsToShip({ state, packed, lines }: StatusOrder): boolean {
   return state === 'placed' && packed === false && lines.some(line => line.returned < line.quantity)
 }
 
+/** A buyer's data is needed while their order is reserved, or has items to ship. */
+export function canEraseBuyer(order: StatusOrder): boolean {
+  return order.state !== 'held' && !hasItemsToShip(order)
+}
+
 /** A cart of the online store that was never paid, including one that is still open. A pending bank debit isn't. */
 export function isAbandonedCart({ key, state, paid, paidAt, payment }: StatusOrder): boolean {
   const isFromStore = Boolean(payment) || key?.startsWith(storeKeyPrefix) === true

@@ -1,3 +1,5 @@
+import { trackingNumberPattern } from './limits.ts'
+
 /** A parcel's tracking number. `carrier` is any name, or '' if it's unknown. */
 export interface Tracking {
   readonly carrier: string
@@ -22,15 +24,6 @@ export interface Carrier {
   /** Whether the page only finds a parcel together with the country and postal code that it goes to. */
   readonly needsDestination?: true
 }
-
-/** The longest carrier name. The order log repeats it in every later entry of the order. */
-export const maxCarrierLength = 60
-
-/** The longest tracking number. The barcode on a USPS or FedEx label has up to 34 digits. */
-export const maxTrackingNumberLength = 64
-
-/** Letters and digits, with the separators that carriers print between them. */
-export const trackingNumberPattern: string = `^[A-Za-z0-9][A-Za-z0-9 ./_-]{0,${maxTrackingNumberLength - 1}}$`
 
 /** Postal services share one format (UPU S10), which ends with the country that issued the number. */
 const postalPattern = (country: string) => new RegExp(`^[A-Z]{2}\\d{9}${country}$`)

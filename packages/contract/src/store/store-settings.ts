@@ -1,7 +1,7 @@
 import Type, { type Static } from 'typebox'
+import { taxNotes } from '../api/buyer.ts'
 import { Price, strictObject } from '../api/fields.ts'
 import { maxPolicies, maxShippingMethods } from '../api/limits.ts'
-import { taxNotes } from '../api/money.ts'
 import { member, nullable, optional } from '../util/schema.ts'
 
 /** The longest time that a store may give its customers to pay. */

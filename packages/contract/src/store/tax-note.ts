@@ -1,6 +1,6 @@
 /** What the store and its emails say about tax. It lives here so that the two can't disagree. */
 
-import type { taxNotes } from '../api/money.ts'
+import type { taxNotes } from '../api/buyer.ts'
 import { chooseLanguage, languages } from '../util/languages.ts'
 import { callsTaxVat } from './region.ts'
 

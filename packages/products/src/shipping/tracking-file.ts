@@ -1,8 +1,8 @@
+import { maxCarrierLength } from '@bazaar/contract/api/limits'
 import {
   findCarrier,
   guessCarrier,
   isValidTrackingNumber,
-  maxCarrierLength,
   normalizeTrackingNumber,
 } from '@bazaar/contract/api/shipping'
 import { phrase } from '../model/phrase.ts'

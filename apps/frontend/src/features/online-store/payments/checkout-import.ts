@@ -1,5 +1,4 @@
-import { type OrderTerms, rethrowUnexpected } from '@bazaar/contract'
-import { taxNotes } from '@bazaar/contract/api/money'
+import { type OrderTerms, rethrowUnexpected, taxNotes } from '@bazaar/contract'
 import { LRUCache } from 'lru-cache'
 import {
   addCheckout,
