@@ -1,6 +1,6 @@
 // Follows the stock and the money through exchanges. The admin's own code takes the items back, in a real shop.
 import '../../packages/web/test/fixtures/browser-globals.ts'
-import { listSentItems } from '@bazaar/contract/api/sent-items'
+import { listSentItems } from '@bazaar/contract/rules/sent-items'
 import t, { type Test } from 'tap'
 import { PostgresServer } from '../../packages/lab/src/bench/comparison/postgres-server.ts'
 import { getAvailableActions } from '../../packages/web/src/admin/orders/available-actions.ts'

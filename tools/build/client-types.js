@@ -35,7 +35,7 @@ const declarationPattern =
 /** @type {Record<string, Schema>} */
 const schemas = await importSource('packages/contract/src/index.ts')
 const contractDeclarations = readdirSync(join(packagesDirectory, 'contract/src'), { recursive: true, encoding: 'utf8' })
-  .filter(file => /^(api|store|util)\b.*\.ts$/.test(file))
+  .filter(file => /^(api|rules|store|util)\b.*\.ts$/.test(file))
   .sort()
   .flatMap(file => readContractDeclarations(file.slice(0, -'.ts'.length)))
 

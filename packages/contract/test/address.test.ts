@@ -1,5 +1,5 @@
 import t from 'tap'
-import { formatAddressLines } from '../src/api/address.ts'
+import { formatAddressLines } from '../src/rules/address.ts'
 
 t.test('the postal code goes where the country puts it, and no part of an address is dropped', async t => {
   const formatPlace = (country: string | null) =>

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { normalizeProductName } from '../src/api/product-name.ts'
+import { normalizeProductName } from '../src/rules/product-name.ts'
 
 t.test('different ways of typing a name normalize to the same name', async t => {
   const lamps = [

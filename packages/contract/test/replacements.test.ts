@@ -1,5 +1,5 @@
 import t from 'tap'
-import { getReplacedNumber, getReplacementReference } from '../src/api/replacements.ts'
+import { getReplacedNumber, getReplacementReference } from '../src/rules/replacements.ts'
 
 const reference = 'R-1042'
 

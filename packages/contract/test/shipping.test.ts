@@ -1,5 +1,5 @@
 import t from 'tap'
-import { carriers, findCarrier, getTrackingUrl, guessCarrier, normalizeTrackingNumber } from '../src/api/shipping.ts'
+import { carriers, findCarrier, getTrackingUrl, guessCarrier, normalizeTrackingNumber } from '../src/rules/shipping.ts'
 
 t.test('a carrier is only guessed from an unmistakable number', async t => {
   const expected = {

@@ -1,4 +1,4 @@
-import { normalizeProductName } from '@bazaar/contract/api/product-name'
+import { normalizeProductName } from '@bazaar/contract/rules/product-name'
 import { formatVariantTitle } from '@bazaar/contract/store/listing-rules'
 import * as fc from 'fast-check'
 import type { ShopListing, ShopProduct } from '../src/index.ts'

@@ -1,5 +1,5 @@
 import './fixtures/browser-globals.ts'
-import { euCountries } from '@bazaar/contract/api/shipping-rules'
+import { euCountries } from '@bazaar/contract/rules/shipping-rules'
 import t from 'tap'
 import { detectProvider } from '../src/admin/settings/backups/providers.ts'
 import { allCountries, summarizeCountries } from '../src/admin/settings/shipping/countries.ts'

@@ -1,6 +1,6 @@
 import './fixtures/browser-globals.ts'
 import type { OrderDetails } from '@bazaar/contract'
-import { sumAmounts } from '@bazaar/contract/api/money'
+import { sumAmounts } from '@bazaar/contract/rules/money'
 import t from 'tap'
 import { cachedOrders, cacheFetchedOrders, cacheOrders } from '../src/admin/orders/order-cache.ts'
 import { summarizeLines } from '../src/admin/orders/order-helpers.ts'

@@ -1,6 +1,6 @@
 // The sale that the tests of replacements start from. Each size has 5 units and costs 30, and shipping costs 5.
-import { calculateRefundBalance, sumAmounts } from '@bazaar/contract/api/money'
-import { isCharge } from '@bazaar/contract/api/order-status'
+import { calculateRefundBalance, sumAmounts } from '@bazaar/contract/rules/money'
+import { isCharge } from '@bazaar/contract/rules/order-status'
 import type { PaymentOptions } from '../mocks/stripe-api/payments.ts'
 import type { StripeServer } from '../mocks/stripe-api/stripe-server.ts'
 import type { TestShop } from '../test-shop.ts'

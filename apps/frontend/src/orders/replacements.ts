@@ -7,8 +7,8 @@ import {
   type OrderPage,
   type OrderWithBuyer,
 } from '@bazaar/contract'
-import { hasItemsToShip, isSaleIntact } from '@bazaar/contract/api/order-status'
-import { getReplacedNumber, getReplacementReference } from '@bazaar/contract/api/replacements'
+import { hasItemsToShip, isSaleIntact } from '@bazaar/contract/rules/order-status'
+import { getReplacedNumber, getReplacementReference } from '@bazaar/contract/rules/replacements'
 import type { OrderQueries } from './queries.ts'
 
 type Queries = Pick<OrderQueries, 'execute'>

@@ -1,6 +1,6 @@
 import { type BuyerEntry, type LogEntry, maxNumbersPerQuery, systemClock } from '@bazaar/contract'
-import { parseSearch } from '@bazaar/contract/api/order-search'
-import { toSearchText } from '@bazaar/contract/api/search-text'
+import { parseSearch } from '@bazaar/contract/rules/order-search'
+import { toSearchText } from '@bazaar/contract/rules/search-text'
 import t from 'tap'
 import { parcelBuyers, parcelSearches } from '../../../../test/support/store/parcel-searches.ts'
 import { correctBuyer, eraseBuyer } from '../../src/orders/buyers/buyer-entry.ts'

@@ -10,7 +10,7 @@ import {
   type ShopTimeZone,
   sumLineItems,
 } from '@bazaar/contract'
-import { isFreeReplacement } from '@bazaar/contract/api/replacements'
+import { isFreeReplacement } from '@bazaar/contract/rules/replacements'
 import { getDisplayZone } from '@bazaar/contract/util/days'
 import { createLocalTimeFormatter, escapeSpreadsheetText, formatCsv } from '@bazaar/products'
 import {

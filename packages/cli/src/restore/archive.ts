@@ -18,7 +18,7 @@ import {
   ShopTimeline,
   startOfDay,
 } from '@bazaar/contract'
-import { getReplacedNumber } from '@bazaar/contract/api/replacements'
+import { getReplacedNumber } from '@bazaar/contract/rules/replacements'
 import { CommandLineError } from '@bazaar/terminal'
 import { copyBodiesWithoutArchivedBuyers, withReplacedBody } from './archived-buyers.ts'
 

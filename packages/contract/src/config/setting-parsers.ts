@@ -2,7 +2,7 @@
 
 import { isIP } from 'node:net'
 import { resolve } from 'node:path'
-import { getCurrencyDecimals } from '../api/money.ts'
+import { getCurrencyDecimals } from '../rules/money.ts'
 
 /** TCP port numbers have 16 bits. */
 export const maxPort = 65_535

@@ -1,5 +1,5 @@
 /** An order that was lost and rebuilt from Stripe has a new number, but people still know it by its original one. */
-import { storeKeyPrefix } from '../api/order-status.ts'
+import { storeKeyPrefix } from '../rules/order-status.ts'
 import { getOrderPayment, isStoreOrder, type OrderWithPayment } from './payment-state.ts'
 
 /** The idempotency keys of rebuilt orders start with this. */

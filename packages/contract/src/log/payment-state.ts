@@ -1,5 +1,5 @@
 import type { OrderPayment } from '../api/order-payment.ts'
-import { hasOpenWithdrawal, type StatusOrder, storeKeyPrefix } from '../api/order-status.ts'
+import { hasOpenWithdrawal, type StatusOrder, storeKeyPrefix } from '../rules/order-status.ts'
 
 /** The members of an order that tell how it is paid. */
 export interface OrderWithPayment {

@@ -1,7 +1,7 @@
 // The storefront and the checkout share these rules, so that the buyer is charged what the cart showed.
 
-import { calculateShippingPrice, sumAmounts, sumLineItems } from '../api/money.ts'
-import { expandCountries } from '../api/shipping-rules.ts'
+import { calculateShippingPrice, sumAmounts, sumLineItems } from '../rules/money.ts'
+import { expandCountries } from '../rules/shipping-rules.ts'
 import type { ListingDelivery } from './listing.ts'
 import type { ShippingMethod } from './store-settings.ts'
 

@@ -1,6 +1,6 @@
 /** What depends on where a store sells, and on where its buyer lives. */
 
-import { euCountries } from '../api/shipping-rules.ts'
+import { euCountries } from '../rules/shipping-rules.ts'
 
 const europeanCurrencies = 'ALL BAM BGN CHF CZK DKK EUR GBP GIP HUF ISK MDL MKD NOK PLN RON RSD SEK UAH'.split(' ')
 

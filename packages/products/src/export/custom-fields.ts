@@ -1,4 +1,4 @@
-import { formatAmount } from '@bazaar/contract/api/money'
+import { formatAmount } from '@bazaar/contract/rules/money'
 import { listingFieldNames, listingFieldRules } from '@bazaar/contract/store/listing-rules'
 import type { ShopListing } from '../model/types.ts'
 import type { ExportGroup, ExportRow } from './export-rows.ts'

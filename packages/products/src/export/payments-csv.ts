@@ -1,6 +1,6 @@
 import type { Payment } from '@bazaar/contract'
-import { calculateOrderTotal, formatAmount, sumAmounts } from '@bazaar/contract/api/money'
-import { getSaleTime, isCharge } from '@bazaar/contract/api/order-status'
+import { calculateOrderTotal, formatAmount, sumAmounts } from '@bazaar/contract/rules/money'
+import { getSaleTime, isCharge } from '@bazaar/contract/rules/order-status'
 import { createTimeFormatter, getDisplayZone, type ShopTimeZone } from '@bazaar/contract/util/days'
 import type { DecimalSeparator } from '../model/amount.ts'
 import { escapeSpreadsheetText, formatCsv } from '../table/csv.ts'

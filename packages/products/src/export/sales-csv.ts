@@ -1,5 +1,5 @@
 import type { ExtraSales, SalesReport } from '@bazaar/contract'
-import { sumAmounts } from '@bazaar/contract/api/money'
+import { sumAmounts } from '@bazaar/contract/rules/money'
 import type { DecimalSeparator } from '../model/amount.ts'
 import { escapeSpreadsheetText, formatCsv } from '../table/csv.ts'
 

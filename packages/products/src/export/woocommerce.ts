@@ -1,4 +1,4 @@
-import { formatAmount } from '@bazaar/contract/api/money'
+import { formatAmount } from '@bazaar/contract/rules/money'
 import { addImageExtension } from '@bazaar/contract/store/image-rules'
 import { markdownToHtml } from '../descriptions/markdown.ts'
 import { escapeShortcodes } from '../descriptions/shortcodes.ts'

@@ -1,4 +1,4 @@
-import { isRelativePath } from '@bazaar/contract/api/product-name'
+import { isRelativePath } from '@bazaar/contract/rules/product-name'
 import { formatVariantTitle } from '@bazaar/contract/store/listing-rules'
 import { handleToListingId } from '../listings/ids.ts'
 import { toSingleLine } from '../model/cell-values.ts'

@@ -1,4 +1,4 @@
-import { normalizeProductName } from '@bazaar/contract/api/product-name'
+import { normalizeProductName } from '@bazaar/contract/rules/product-name'
 import { hasHandleHash } from '@bazaar/contract/store/handle-id'
 import { formatVariantTitle } from '@bazaar/contract/store/listing-rules'
 import { indexListingsBySku } from '../listings/match-listings.ts'

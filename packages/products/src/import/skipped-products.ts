@@ -1,4 +1,4 @@
-import { normalizeProductName } from '@bazaar/contract/api/product-name'
+import { normalizeProductName } from '@bazaar/contract/rules/product-name'
 import { toComparableTitle } from '../model/cell-values.ts'
 import type { ShopProduct, SkippedProduct } from '../model/types.ts'
 

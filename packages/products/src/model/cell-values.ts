@@ -1,4 +1,4 @@
-import { normalizeProductName } from '@bazaar/contract/api/product-name'
+import { normalizeProductName } from '@bazaar/contract/rules/product-name'
 import { parseAmount } from './amount.ts'
 
 /** Yes and no in Europe's larger languages, because spreadsheets may translate them. */

@@ -1,5 +1,5 @@
 import { getMaxPrice, maxNameLength, maxProducts, maxQuantity, namePattern } from '@bazaar/contract/api/limits'
-import { isRelativePath, normalizeProductName, unsafeCharacterPattern } from '@bazaar/contract/api/product-name'
+import { isRelativePath, normalizeProductName, unsafeCharacterPattern } from '@bazaar/contract/rules/product-name'
 import { takeCharacters } from '@bazaar/contract/util/text'
 import { fieldLabels, phrase } from './phrase.ts'
 

@@ -1,5 +1,5 @@
 import type { Buyer } from '@bazaar/contract'
-import { getHoldReason, isPickup, type StatusOrder } from '@bazaar/contract/api/order-status'
+import { getHoldReason, isPickup, type StatusOrder } from '@bazaar/contract/rules/order-status'
 import { formatCsv } from '../table/csv.ts'
 
 /** The most orders in one file. Sendcloud doesn't import more rows at once. */

@@ -6,7 +6,7 @@ import {
   isAbandonedCart,
   isPickedUp,
   isPickup,
-} from '@bazaar/contract/api/order-status'
+} from '@bazaar/contract/rules/order-status'
 import { phrase } from '../model/phrase.ts'
 
 /** Store orders from before shipping methods were recorded are for pickup if Stripe collected no address. */

@@ -4,7 +4,7 @@ import {
   guessCarrier,
   isValidTrackingNumber,
   normalizeTrackingNumber,
-} from '@bazaar/contract/api/shipping'
+} from '@bazaar/contract/rules/shipping'
 import { phrase } from '../model/phrase.ts'
 import { quoteValue } from '../model/validation.ts'
 import type { Sheet } from '../table/csv.ts'

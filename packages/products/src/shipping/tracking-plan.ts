@@ -1,5 +1,5 @@
 import type { OrderWithBuyer } from '@bazaar/contract'
-import { normalizeTrackingNumber, type Tracking } from '@bazaar/contract/api/shipping'
+import { normalizeTrackingNumber, type Tracking } from '@bazaar/contract/rules/shipping'
 import { phrase } from '../model/phrase.ts'
 import { describeObstacle, isForPickup } from './obstacles.ts'
 import { hasSameRecipient } from './recipients.ts'

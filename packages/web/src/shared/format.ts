@@ -1,4 +1,4 @@
-import { createMoneyFormatter } from '@bazaar/contract/api/payment-decimals'
+import { createMoneyFormatter } from '@bazaar/contract/rules/payment-decimals'
 import { language } from './i18n.ts'
 
 /** By default, `Intl` puts a minus sign before -0, such as -3 × 0, and before anything that rounds to it. */

@@ -5,8 +5,8 @@ import {
   ordersPerBuyerPage,
   type ProductLogEvent,
 } from '@bazaar/contract'
-import { type BuyerText, describeBuyer, describeReferences, type SearchWord } from '@bazaar/contract/api/order-search'
-import { toSearchText } from '@bazaar/contract/api/search-text'
+import { type BuyerText, describeBuyer, describeReferences, type SearchWord } from '@bazaar/contract/rules/order-search'
+import { toSearchText } from '@bazaar/contract/rules/search-text'
 
 /** How many of the newest orders can be found by text. They take up to 110 MiB. Older ones are found by number. */
 export const maxSearchableOrders = 250_000

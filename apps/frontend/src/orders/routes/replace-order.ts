@@ -1,6 +1,6 @@
 import { BazaarError, type Command, dataEnvelope, OrderDetails, ReplacementRequest } from '@bazaar/contract'
-import { getReplacementReference, isReplaceable } from '@bazaar/contract/api/replacements'
-import { countReplaceable, listSentItems } from '@bazaar/contract/api/sent-items'
+import { getReplacementReference, isReplaceable } from '@bazaar/contract/rules/replacements'
+import { countReplaceable, listSentItems } from '@bazaar/contract/rules/sent-items'
 import { KeyHeaders } from '../../http/idempotency-key.ts'
 import type { PublicApp } from '../../http/public-app.ts'
 import { writeErrors } from '../../http/route-options.ts'

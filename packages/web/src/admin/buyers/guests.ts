@@ -1,6 +1,11 @@
 /** Works out who still has a product, and how much of it. */
 import type { OrderDetails } from '@bazaar/contract'
-import { getHoldReason, hasOpenWithdrawal, isAbandonedCart, isPartlyWithdrawn } from '@bazaar/contract/api/order-status'
+import {
+  getHoldReason,
+  hasOpenWithdrawal,
+  isAbandonedCart,
+  isPartlyWithdrawn,
+} from '@bazaar/contract/rules/order-status'
 import { language, t } from '../../shared/i18n.ts'
 import { getCustomerName, getUnreturnedLines, isRefundedWithoutReturn } from '../orders/order-helpers.ts'
 import type { ProductGroup } from '../products/store-order.ts'

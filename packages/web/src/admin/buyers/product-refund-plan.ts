@@ -6,8 +6,8 @@ import {
   sumAmounts,
   sumIssuedRefunds,
   sumRefundsByPurpose,
-} from '@bazaar/contract/api/money'
-import { getHoldReason, hasOpenWithdrawal } from '@bazaar/contract/api/order-status'
+} from '@bazaar/contract/rules/money'
+import { getHoldReason, hasOpenWithdrawal } from '@bazaar/contract/rules/order-status'
 import { isOnlineOrder, isPaidThroughStripe, isRegisterOrder, isReplacement } from '../orders/order-helpers.ts'
 import { isRefundUnderway } from '../orders/order-status.ts'
 import { hasParcel, needsShipping } from '../orders/parcel-contents.ts'

@@ -1,4 +1,4 @@
-import { sumAmounts } from '@bazaar/contract/api/money'
+import { sumAmounts } from '@bazaar/contract/rules/money'
 import { computed, signal } from '@preact/signals'
 import { useEffect } from 'preact/hooks'
 import { apiGet, startPolling } from '../../shared/api.ts'

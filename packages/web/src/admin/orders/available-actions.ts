@@ -1,5 +1,5 @@
 import type { OrderWithBuyer } from '@bazaar/contract'
-import { getHoldReason, hasItemsToShip, isAwaitingPickup, isPickedUp } from '@bazaar/contract/api/order-status'
+import { getHoldReason, hasItemsToShip, isAwaitingPickup, isPickedUp } from '@bazaar/contract/rules/order-status'
 import { countUnreturnedUnits, isOnlineOrder } from './order-helpers.ts'
 import { canRefund, listProblems } from './order-status.ts'
 import { hasParcel } from './parcel-contents.ts'

@@ -1,6 +1,6 @@
 import type { Address, Buyer, BuyerChange, OrderWithBuyer } from '@bazaar/contract'
 import { maxOrdersPerPage } from '@bazaar/contract/api/limits'
-import { hasItemsToShip, isPickup } from '@bazaar/contract/api/order-status'
+import { hasItemsToShip, isPickup } from '@bazaar/contract/rules/order-status'
 import { useEffect, useState } from 'preact/hooks'
 import { requestWithRetry } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'

@@ -1,6 +1,6 @@
 import type { OrderWithBuyer } from '@bazaar/contract'
 import { maxNoteLength } from '@bazaar/contract/api/limits'
-import { getSaleTime, isAbandonedCart, isPickup } from '@bazaar/contract/api/order-status'
+import { getSaleTime, isAbandonedCart, isPickup } from '@bazaar/contract/rules/order-status'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { ApiRequestError, catchApiError, requestWithRetry } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'

@@ -1,6 +1,6 @@
 /** An exchange or its refund takes several requests. These notices say what is left to do. */
 import type { OrderDetails } from '@bazaar/contract'
-import { sumAmounts } from '@bazaar/contract/api/money'
+import { sumAmounts } from '@bazaar/contract/rules/money'
 import { t } from '../../shared/i18n.ts'
 import { formatCurrency } from '../state/format.ts'
 import { hasPendingRequest } from '../state/outbox.ts'

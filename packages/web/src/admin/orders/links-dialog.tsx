@@ -1,5 +1,5 @@
 import type { OrderWithBuyer } from '@bazaar/contract'
-import { isAbandonedCart } from '@bazaar/contract/api/order-status'
+import { isAbandonedCart } from '@bazaar/contract/rules/order-status'
 import { t } from '../../shared/i18n.ts'
 import { baseUrl, externalUrl } from '../state/shop-urls.ts'
 import { CopyableText } from '../ui/copyable-text.tsx'

@@ -1,5 +1,5 @@
 import type { OrderDetails } from '@bazaar/contract'
-import { hasItemsToShip, isPickup } from '@bazaar/contract/api/order-status'
+import { hasItemsToShip, isPickup } from '@bazaar/contract/rules/order-status'
 import { t } from '../../shared/i18n.ts'
 import { Notice } from '../ui/layout.tsx'
 import { CountButton } from './count-dialog.tsx'

@@ -1,5 +1,5 @@
 import type { OrderChange, OrderDetails, OrderWithBuyer } from '@bazaar/contract'
-import { isPickup } from '@bazaar/contract/api/order-status'
+import { isPickup } from '@bazaar/contract/rules/order-status'
 import type { ApiRequestError } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
 import { useAction } from '../../shared/ui/hooks.ts'

@@ -1,6 +1,6 @@
 import type { OrderDetails, OrderLine } from '@bazaar/contract'
-import { sumLineItems, sumRefundsByPurpose } from '@bazaar/contract/api/money'
-import { isPickup } from '@bazaar/contract/api/order-status'
+import { sumLineItems, sumRefundsByPurpose } from '@bazaar/contract/rules/money'
+import { isPickup } from '@bazaar/contract/rules/order-status'
 import { isStoreAdjustment, translateAdjustmentTitle } from '../../shared/adjustments.ts'
 import { t } from '../../shared/i18n.ts'
 import type { Slots } from '../../shared/ui/components.tsx'

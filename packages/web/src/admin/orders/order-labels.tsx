@@ -1,6 +1,6 @@
 /** The small parts that the order list and the order panel share. */
 import type { OrderWithBuyer } from '@bazaar/contract'
-import { isVoidPracticeSale } from '@bazaar/contract/api/order-status'
+import { isVoidPracticeSale } from '@bazaar/contract/rules/order-status'
 import { createTimeFormatter, getDisplayZone, getTimeZoneName } from '@bazaar/contract/util/days'
 import { computed } from '@preact/signals'
 import { serverNow } from '../../shared/clock.ts'

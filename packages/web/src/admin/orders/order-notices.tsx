@@ -1,9 +1,9 @@
 /** Tells the seller what is wrong with an order, and offers the next step. */
 
 import type { OrderEmail, OrderWithBuyer } from '@bazaar/contract'
-import { sumAmounts } from '@bazaar/contract/api/money'
-import { getRefundPeriodStart, isPartlyWithdrawn, withdrawalRefundMs } from '@bazaar/contract/api/order-status'
 import { soldItemsLabel } from '@bazaar/contract/log/original-numbers'
+import { sumAmounts } from '@bazaar/contract/rules/money'
+import { getRefundPeriodStart, isPartlyWithdrawn, withdrawalRefundMs } from '@bazaar/contract/rules/order-status'
 import type { ComponentChildren } from 'preact'
 import { t } from '../../shared/i18n.ts'
 import { alerts } from '../state/alerts.ts'

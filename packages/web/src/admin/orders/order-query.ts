@@ -1,6 +1,6 @@
 /** Turns the tab, the filters, and the search text into requests, and merges their results into one list. */
 import type { OrderListPage, OrderWithBuyer } from '@bazaar/contract'
-import { hasItemsToShip, isAbandonedCart } from '@bazaar/contract/api/order-status'
+import { hasItemsToShip, isAbandonedCart } from '@bazaar/contract/rules/order-status'
 import { apiGet, catchApiError, requestConcurrently } from '../../shared/api.ts'
 import { dayMs } from '../../shared/clock.ts'
 import { alerts } from '../state/alerts.ts'

@@ -1,6 +1,6 @@
 import type { OrderWithBuyer } from '@bazaar/contract'
-import { type BuyerText, describeBuyer, describeReferences, parseSearch } from '@bazaar/contract/api/order-search'
-import { toSearchText } from '@bazaar/contract/api/search-text'
+import { type BuyerText, describeBuyer, describeReferences, parseSearch } from '@bazaar/contract/rules/order-search'
+import { toSearchText } from '@bazaar/contract/rules/search-text'
 import { isDateOrTimestamp } from '@bazaar/contract/util/days'
 import { dayMs } from '../../shared/clock.ts'
 import { language, t } from '../../shared/i18n.ts'

@@ -1,8 +1,8 @@
 /** An order shows one status: its most urgent problem, or else how far it has come. */
 import type { OrderDetails } from '@bazaar/contract'
 import { refundRetryWindowMs } from '@bazaar/contract/api/limits'
-import { sumIssuedRefunds } from '@bazaar/contract/api/money'
-import { hasOpenWithdrawal, isAbandonedCart, isPickedUp, isPickup } from '@bazaar/contract/api/order-status'
+import { sumIssuedRefunds } from '@bazaar/contract/rules/money'
+import { hasOpenWithdrawal, isAbandonedCart, isPickedUp, isPickup } from '@bazaar/contract/rules/order-status'
 import { serverNow } from '../../shared/clock.ts'
 import { t } from '../../shared/i18n.ts'
 import { alerts } from '../state/alerts.ts'

@@ -2,7 +2,7 @@
 
 import type { OrderDetails } from '@bazaar/contract'
 import { maxOrdersPerPage } from '@bazaar/contract/api/limits'
-import { isAwaitingPickup } from '@bazaar/contract/api/order-status'
+import { isAwaitingPickup } from '@bazaar/contract/rules/order-status'
 import { computed } from '@preact/signals'
 import { apiGetAll, requestConcurrently } from '../../shared/api.ts'
 import { dayMs, serverNow } from '../../shared/clock.ts'

@@ -8,8 +8,8 @@ import {
   sumAmounts,
   sumIssuedRefunds,
   sumRefundsByPurpose,
-} from '@bazaar/contract/api/money'
-import { hasOpenWithdrawal, isPartlyWithdrawn, isPickedUp, isPickup } from '@bazaar/contract/api/order-status'
+} from '@bazaar/contract/rules/money'
+import { hasOpenWithdrawal, isPartlyWithdrawn, isPickedUp, isPickup } from '@bazaar/contract/rules/order-status'
 
 /** The units that the seller has selected, by SKU. */
 export type Quantities = ReadonlyMap<string, number>

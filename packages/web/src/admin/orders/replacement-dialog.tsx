@@ -1,6 +1,6 @@
 import type { OrderDetails, OrderLine } from '@bazaar/contract'
-import { sumAmounts } from '@bazaar/contract/api/money'
-import { countReplaceable } from '@bazaar/contract/api/sent-items'
+import { sumAmounts } from '@bazaar/contract/rules/money'
+import { countReplaceable } from '@bazaar/contract/rules/sent-items'
 import { useState } from 'preact/hooks'
 import { generateIdempotencyKey, requestConcurrently } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'

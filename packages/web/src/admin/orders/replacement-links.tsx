@@ -1,8 +1,8 @@
 /** Links an order and its replacements to each other. */
 import type { OrderDetails, OrderWithBuyer } from '@bazaar/contract'
-import { hasItemsToShip } from '@bazaar/contract/api/order-status'
-import { getReplacedNumber } from '@bazaar/contract/api/replacements'
-import { listSentItems } from '@bazaar/contract/api/sent-items'
+import { hasItemsToShip } from '@bazaar/contract/rules/order-status'
+import { getReplacedNumber } from '@bazaar/contract/rules/replacements'
+import { listSentItems } from '@bazaar/contract/rules/sent-items'
 import { t } from '../../shared/i18n.ts'
 import { useAsyncData } from '../../shared/ui/hooks.ts'
 import { buildHref } from '../state/router.ts'

@@ -1,9 +1,9 @@
 /** A replacement is a new order at no charge. The original order keeps the money. */
 import type { OrderDetails, OrderWithBuyer } from '@bazaar/contract'
 import { maxOrdersPerPage } from '@bazaar/contract/api/limits'
-import { calculateReturnedValue, roundUpRefund, sumAmounts } from '@bazaar/contract/api/money'
-import { getReplacedNumber, getReplacementReference, isReplaceable } from '@bazaar/contract/api/replacements'
-import type { SentItem } from '@bazaar/contract/api/sent-items'
+import { calculateReturnedValue, roundUpRefund, sumAmounts } from '@bazaar/contract/rules/money'
+import { getReplacedNumber, getReplacementReference, isReplaceable } from '@bazaar/contract/rules/replacements'
+import type { SentItem } from '@bazaar/contract/rules/sent-items'
 import { apiGetAll } from '../../shared/api.ts'
 import { getShopDecimals } from '../state/format.ts'
 import { cacheFetchedOrders, getCachedOriginal } from './order-cache.ts'

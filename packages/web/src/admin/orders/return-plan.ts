@@ -1,7 +1,7 @@
 /** Takes back what the customer has, which after an exchange isn't what they ordered. */
 import type { OrderDetails } from '@bazaar/contract'
-import { sumAmounts, sumIssuedRefunds } from '@bazaar/contract/api/money'
-import { listSentItems } from '@bazaar/contract/api/sent-items'
+import { sumAmounts, sumIssuedRefunds } from '@bazaar/contract/rules/money'
+import { listSentItems } from '@bazaar/contract/rules/sent-items'
 import { ApiRequestError } from '../../shared/api.ts'
 import { loadOrder } from './order-cache.ts'
 import { assertSameVersion, updateOrderIfUnchanged } from './order-updates.ts'

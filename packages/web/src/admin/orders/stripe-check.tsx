@@ -1,6 +1,6 @@
 /** A dialog that refunds reads Stripe first, because the shop may not have noticed a refund in Stripe's Dashboard. */
 import type { OrderDetails, RefundMethod } from '@bazaar/contract'
-import { sumIssuedRefunds } from '@bazaar/contract/api/money'
+import { sumIssuedRefunds } from '@bazaar/contract/rules/money'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { catchApiError } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'

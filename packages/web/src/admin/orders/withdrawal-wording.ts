@@ -1,5 +1,5 @@
 import type { OrderWithBuyer, Withdrawal } from '@bazaar/contract'
-import { listWithdrawals } from '@bazaar/contract/api/order-status'
+import { listWithdrawals } from '@bazaar/contract/rules/order-status'
 import { t } from '../../shared/i18n.ts'
 import { formatDay } from './order-labels.tsx'
 

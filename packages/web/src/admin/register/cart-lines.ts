@@ -1,4 +1,4 @@
-import { sumLineItems } from '@bazaar/contract/api/money'
+import { sumLineItems } from '@bazaar/contract/rules/money'
 import { t } from '../../shared/i18n.ts'
 import { formatInteger } from '../state/format.ts'
 import { getProductTitle, products } from '../state/product-state.ts'

@@ -1,5 +1,5 @@
 import type { Payment } from '@bazaar/contract'
-import { isCharge } from '@bazaar/contract/api/order-status'
+import { isCharge } from '@bazaar/contract/rules/order-status'
 import { t } from '../../shared/i18n.ts'
 import { paymentMethodLabels } from '../orders/order-helpers.ts'
 import { sumPayments } from '../sales/sales-report.ts'

@@ -1,5 +1,5 @@
 import type { Payment } from '@bazaar/contract'
-import { getSaleTime, isCharge } from '@bazaar/contract/api/order-status'
+import { getSaleTime, isCharge } from '@bazaar/contract/rules/order-status'
 import { toShopDate } from '../state/format.ts'
 
 /** A sale that was made on an earlier day than it was recorded. Its money was in that day's drawer. */

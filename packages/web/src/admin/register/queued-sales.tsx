@@ -1,4 +1,4 @@
-import { sumAmounts } from '@bazaar/contract/api/money'
+import { sumAmounts } from '@bazaar/contract/rules/money'
 import { useState } from 'preact/hooks'
 import { ApiRequestError } from '../../shared/api.ts'
 import { serverNow } from '../../shared/clock.ts'

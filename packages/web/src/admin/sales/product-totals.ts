@@ -1,6 +1,6 @@
 import type { Sales } from '@bazaar/client'
 import type { Listing } from '@bazaar/contract'
-import { sumAmounts } from '@bazaar/contract/api/money'
+import { sumAmounts } from '@bazaar/contract/rules/money'
 import { sumOtherRefunds } from '@bazaar/products'
 import { t } from '../../shared/i18n.ts'
 

@@ -1,5 +1,5 @@
 import type { Payment } from '@bazaar/contract'
-import { isCharge } from '@bazaar/contract/api/order-status'
+import { isCharge } from '@bazaar/contract/rules/order-status'
 import { createTimeFormatter } from '@bazaar/contract/util/days'
 import { useMemo } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'

@@ -1,7 +1,7 @@
 import type { Sales } from '@bazaar/client'
 import type { Payment } from '@bazaar/contract'
-import { maxListedAdjustments, sumAdjustments } from '@bazaar/contract/api/adjustments'
-import { sumAmounts } from '@bazaar/contract/api/money'
+import { maxListedAdjustments, sumAdjustments } from '@bazaar/contract/rules/adjustments'
+import { sumAmounts } from '@bazaar/contract/rules/money'
 
 /** An inclusive range of dates, each in the form `2026-12-21`. */
 export type ReportDateRange = readonly [from: string, to: string]

@@ -1,5 +1,5 @@
 import type { Sales } from '@bazaar/client'
-import { isCharge } from '@bazaar/contract/api/order-status'
+import { isCharge } from '@bazaar/contract/rules/order-status'
 import { exportPaymentsCsv, exportSalesCsv } from '@bazaar/products'
 import { useState } from 'preact/hooks'
 import { type ApiRequestError, catchApiError } from '../../shared/api.ts'

@@ -1,4 +1,4 @@
-import { carriers } from '@bazaar/contract/api/shipping'
+import { carriers } from '@bazaar/contract/rules/shipping'
 import { useState } from 'preact/hooks'
 import { ApiRequestError } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'

@@ -1,6 +1,6 @@
 import type { Language, OrderWithBuyer } from '@bazaar/contract'
-import { formatAddressLines } from '@bazaar/contract/api/address'
-import { getReplacedNumber } from '@bazaar/contract/api/replacements'
+import { formatAddressLines } from '@bazaar/contract/rules/address'
+import { getReplacedNumber } from '@bazaar/contract/rules/replacements'
 import { translateTitle } from '@bazaar/contract/store/standard-titles'
 import { chooseLanguage } from '@bazaar/contract/util/languages'
 import { isForPickup } from '@bazaar/products'

@@ -1,5 +1,5 @@
 import type { OrderWithBuyer } from '@bazaar/contract'
-import { hasOpenWithdrawal, isAwaitingPickup, isPickedUp } from '@bazaar/contract/api/order-status'
+import { hasOpenWithdrawal, isAwaitingPickup, isPickedUp } from '@bazaar/contract/rules/order-status'
 import { useRef, useState } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
 import { useAction } from '../../shared/ui/hooks.ts'

@@ -1,6 +1,6 @@
 /** Sorts the open orders into the Ship screen's three lists, and describes them. */
 import type { OrderWithBuyer } from '@bazaar/contract'
-import { getHoldReason, type HoldReason, hasItemsToShip, isAbandonedCart } from '@bazaar/contract/api/order-status'
+import { getHoldReason, type HoldReason, hasItemsToShip, isAbandonedCart } from '@bazaar/contract/rules/order-status'
 import { isForPickup } from '@bazaar/products'
 import { computed } from '@preact/signals'
 import { t } from '../../shared/i18n.ts'

@@ -1,6 +1,6 @@
 /** Marks orders as shipped, and undoes it. */
 import type { OrderChange, OrderWithBuyer } from '@bazaar/contract'
-import type { Tracking } from '@bazaar/contract/api/shipping'
+import type { Tracking } from '@bazaar/contract/rules/shipping'
 import { describeObstacle, isForPickup } from '@bazaar/products'
 import { batch, signal } from '@preact/signals'
 import { type ApiRequestError, catchApiError, requestConcurrently } from '../../shared/api.ts'

@@ -4,7 +4,7 @@ import {
   isValidTrackingNumber,
   normalizeTrackingNumber,
   type Tracking,
-} from '@bazaar/contract/api/shipping'
+} from '@bazaar/contract/rules/shipping'
 import { hasSameRecipient } from '@bazaar/products'
 import { t } from '../../shared/i18n.ts'
 import { persistedSignal, safeLocalStorage, setMapEntry } from '../../shared/storage.ts'

@@ -1,4 +1,4 @@
-import { carriers } from '@bazaar/contract/api/shipping'
+import { carriers } from '@bazaar/contract/rules/shipping'
 import { useComputed } from '@preact/signals'
 import { t } from '../../shared/i18n.ts'
 import { Input } from '../../shared/ui/components.tsx'

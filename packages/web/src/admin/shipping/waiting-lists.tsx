@@ -1,6 +1,6 @@
 /** The Ship screen's other two tabs: orders for pickup, and orders on hold. */
 import type { OrderWithBuyer } from '@bazaar/contract'
-import { getHoldReason } from '@bazaar/contract/api/order-status'
+import { getHoldReason } from '@bazaar/contract/rules/order-status'
 import { t } from '../../shared/i18n.ts'
 import { useAction } from '../../shared/ui/hooks.ts'
 import { readyPickups } from '../orders/pickups.ts'

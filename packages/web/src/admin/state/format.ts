@@ -1,4 +1,4 @@
-import { getCurrencyDecimals } from '@bazaar/contract/api/money'
+import { getCurrencyDecimals } from '@bazaar/contract/rules/money'
 import { createTimeFormatter, toLocalDate } from '@bazaar/contract/util/days'
 import { computed } from '@preact/signals'
 import { dayMs } from '../../shared/clock.ts'

@@ -1,5 +1,5 @@
 import type { Buyer } from '@bazaar/contract'
-import { formatAddressLines as formatLines } from '@bazaar/contract/api/address'
+import { formatAddressLines as formatLines } from '@bazaar/contract/rules/address'
 import { language } from '../../shared/i18n.ts'
 
 /** Codes that name groups of countries or nothing real, so no parcel can go there. */

@@ -1,5 +1,5 @@
 /** Parses the prices and quantities that users type, and rejects input that could be misread. */
-import { getMaxRefundDecimals } from '@bazaar/contract/api/payment-decimals'
+import { getMaxRefundDecimals } from '@bazaar/contract/rules/payment-decimals'
 import { getUsualDecimalSeparator, parseAmount } from '@bazaar/products'
 import { ApiRequestError } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'

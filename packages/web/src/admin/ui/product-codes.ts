@@ -1,4 +1,4 @@
-import { normalizeForSearch } from '@bazaar/contract/api/product-name'
+import { normalizeForSearch } from '@bazaar/contract/rules/product-name'
 import { products } from '../state/product-state.ts'
 import { listCodeSpellings } from './barcodes.ts'
 

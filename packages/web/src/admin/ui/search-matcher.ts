@@ -1,4 +1,4 @@
-import { createProductMatcher, toSearchText } from '@bazaar/contract/api/search-text'
+import { createProductMatcher, toSearchText } from '@bazaar/contract/rules/search-text'
 import { listCodeSpellings } from './barcodes.ts'
 
 /** Normalized texts are cached, because every keystroke searches thousands of them. */

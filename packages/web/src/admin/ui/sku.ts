@@ -1,5 +1,5 @@
 import type { Product } from '@bazaar/contract'
-import { normalizeProductName } from '@bazaar/contract/api/product-name'
+import { normalizeProductName } from '@bazaar/contract/rules/product-name'
 
 /** Matches words and then an option value, as in `Mug - Rust`, but not a code such as `TS - 001`. */
 const variantTitlePattern = /^[^-]*[\p{Ll}\p{Lo}].* - /u

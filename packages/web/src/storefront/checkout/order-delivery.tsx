@@ -1,4 +1,4 @@
-import { formatAddressLines } from '@bazaar/contract/api/address'
+import { formatAddressLines } from '@bazaar/contract/rules/address'
 import { language, t } from '../../shared/i18n.ts'
 import { translateMethodTitle } from './components.tsx'
 import type { CheckoutOrder } from './order-data.ts'

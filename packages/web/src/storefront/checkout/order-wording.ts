@@ -1,5 +1,5 @@
 import type { BuyerWithdrawal } from '@bazaar/contract'
-import { sumAmounts } from '@bazaar/contract/api/money'
+import { sumAmounts } from '@bazaar/contract/rules/money'
 import { dateLocale, t } from '../../shared/i18n.ts'
 import { formatStorePrice } from '../state/store-info.ts'
 import { type CheckoutOrder, wasPaidTooLate } from './order-data.ts'

@@ -8,8 +8,8 @@ import {
   type WithdrawalRequest,
   wasPaid,
 } from '@bazaar/contract'
-import { hasItemsToShip, isSaleIntact } from '@bazaar/contract/api/order-status'
-import { listSentItems } from '@bazaar/contract/api/sent-items'
+import { hasItemsToShip, isSaleIntact } from '@bazaar/contract/rules/order-status'
+import { listSentItems } from '@bazaar/contract/rules/sent-items'
 import { LRUCache } from 'lru-cache'
 import type { BuyerRecord } from '../../../orders/buyers/buyer-entry.ts'
 import type { PaymentBasics } from '../payments/basics.ts'

@@ -1,6 +1,6 @@
 import type { ListingStock, StoreCategory } from '@bazaar/contract'
 import { takeCharacters } from '@bazaar/contract'
-import { createProductMatcher, splitSearch, toSearchText } from '@bazaar/contract/api/search-text'
+import { createProductMatcher, splitSearch, toSearchText } from '@bazaar/contract/rules/search-text'
 import { getPriceRange, isOutOfStock } from '@bazaar/contract/store/price-range'
 import { LRUCache } from 'lru-cache'
 import type { CatalogMirror } from './catalog-mirror.ts'

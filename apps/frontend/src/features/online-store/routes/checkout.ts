@@ -19,8 +19,8 @@ import {
   WithdrawalReceipt,
   WithdrawalRequest,
 } from '@bazaar/contract'
-import { isPickedUp } from '@bazaar/contract/api/order-status'
 import { getOriginalNumber } from '@bazaar/contract/log/original-numbers'
+import { isPickedUp } from '@bazaar/contract/rules/order-status'
 import type { FastifyRequest } from 'fastify'
 import Type from 'typebox'
 import { KeyHeaders, withRetryKey } from '../../../http/idempotency-key.ts'

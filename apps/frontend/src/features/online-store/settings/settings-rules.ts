@@ -1,5 +1,5 @@
 import { BazaarError, type MailAccount, type ShippingMethod } from '@bazaar/contract'
-import { findCountryProblem, findNewDuplicateTitle } from '@bazaar/contract/api/shipping-rules'
+import { findCountryProblem, findNewDuplicateTitle } from '@bazaar/contract/rules/shipping-rules'
 import MimeNode from 'nodemailer/lib/mime-node'
 import type { StoreSettings } from '../storage/stored-settings.ts'
 

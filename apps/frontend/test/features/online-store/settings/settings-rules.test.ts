@@ -1,5 +1,5 @@
 import type { ShippingMethod } from '@bazaar/contract'
-import { expandCountries } from '@bazaar/contract/api/shipping-rules'
+import { expandCountries } from '@bazaar/contract/rules/shipping-rules'
 import t from 'tap'
 import {
   validateMailAccountChange,

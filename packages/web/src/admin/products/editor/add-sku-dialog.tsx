@@ -1,5 +1,5 @@
 import type { ListingImage, Product } from '@bazaar/contract'
-import { normalizeProductName } from '@bazaar/contract/api/product-name'
+import { normalizeProductName } from '@bazaar/contract/rules/product-name'
 import { maxListingImages, maxListingLabelLength } from '@bazaar/contract/store/listing-rules'
 import { useState } from 'preact/hooks'
 import { t } from '../../../shared/i18n.ts'

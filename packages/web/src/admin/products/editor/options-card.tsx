@@ -1,5 +1,5 @@
 import type { Listing } from '@bazaar/contract'
-import { normalizeProductName } from '@bazaar/contract/api/product-name'
+import { normalizeProductName } from '@bazaar/contract/rules/product-name'
 import { maxListingLabelLength, maxListingOptions } from '@bazaar/contract/store/listing-rules'
 import { takeCharacters } from '@bazaar/contract/util/text'
 import { useState } from 'preact/hooks'

@@ -1,7 +1,7 @@
 /** Works out what a save has to write, and where that would overwrite someone else's change. */
 
 import type { Product, ProductRequest } from '@bazaar/contract'
-import { normalizeProductName } from '@bazaar/contract/api/product-name'
+import { normalizeProductName } from '@bazaar/contract/rules/product-name'
 import { takeCharacters } from '@bazaar/contract/util/text'
 import { parsePriceInput, parseQuantityInput, requireValidNumber } from '../../ui/number-input.ts'
 import { getDisplayedSku } from '../../ui/sku.ts'

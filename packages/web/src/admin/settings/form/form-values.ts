@@ -1,7 +1,7 @@
 /** Converts between the store's settings and the text in their form fields. */
 
 import type { ShippingMethod, StoreChange } from '@bazaar/contract'
-import { findNewDuplicateTitle } from '@bazaar/contract/api/shipping-rules'
+import { findNewDuplicateTitle } from '@bazaar/contract/rules/shipping-rules'
 import { t } from '../../../shared/i18n.ts'
 import { formatPlainAmount } from '../../state/format.ts'
 import { checkLaunchTime, parseLaunchTime, toLaunchTimeInput } from '../../ui/launch-time.ts'

@@ -1,6 +1,6 @@
 /** The Register takes real money in test mode too, so only the owner can tell which of its sales were practice. */
 import type { OrderDetails } from '@bazaar/contract'
-import { isVoidPracticeSale } from '@bazaar/contract/api/order-status'
+import { isVoidPracticeSale } from '@bazaar/contract/rules/order-status'
 import { apiGet } from '../../../shared/api.ts'
 import { t } from '../../../shared/i18n.ts'
 import { useAsyncData } from '../../../shared/ui/hooks.ts'

@@ -1,4 +1,4 @@
-import { euCountries, findCountryProblem } from '@bazaar/contract/api/shipping-rules'
+import { euCountries, findCountryProblem } from '@bazaar/contract/rules/shipping-rules'
 import { t } from '../../../shared/i18n.ts'
 import { getCountryName, listCountries } from '../../ui/addresses.ts'
 

@@ -1,5 +1,5 @@
-import { normalizeForSearch } from '@bazaar/contract/api/product-name'
-import { euCountries, expandCountries, normalizeShippingTitle } from '@bazaar/contract/api/shipping-rules'
+import { normalizeForSearch } from '@bazaar/contract/rules/product-name'
+import { euCountries, expandCountries, normalizeShippingTitle } from '@bazaar/contract/rules/shipping-rules'
 import { useState } from 'preact/hooks'
 import { t } from '../../../shared/i18n.ts'
 import { getCountryName } from '../../ui/addresses.ts'

@@ -7,8 +7,8 @@ import {
   type OrderPayment,
   sumStripeRefunds,
 } from '@bazaar/contract'
-import { isPickup } from '@bazaar/contract/api/order-status'
 import { rebuiltKeyPrefix } from '@bazaar/contract/log/original-numbers'
+import { isPickup } from '@bazaar/contract/rules/order-status'
 import type { StoreOrder } from '../../payments/settlement-types.ts'
 import type { EmailedOrder } from './emailed-order.ts'
 import type { OutboxEmail } from './outbox.ts'

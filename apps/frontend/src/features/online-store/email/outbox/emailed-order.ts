@@ -1,5 +1,5 @@
 import type { LoggedOrder } from '@bazaar/contract'
-import { getReplacedNumber } from '@bazaar/contract/api/replacements'
+import { getReplacedNumber } from '@bazaar/contract/rules/replacements'
 import type { BuyerDirectory } from '../../../../orders/buyers/buyer-directory.ts'
 import type { BuyerRecord } from '../../../../orders/buyers/buyer-entry.ts'
 import type { StoreOrder } from '../../payments/settlement-types.ts'

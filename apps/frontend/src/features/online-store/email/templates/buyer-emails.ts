@@ -10,8 +10,8 @@ import {
   type OrderTerms,
   sumAmounts,
 } from '@bazaar/contract'
-import { formatAddressLines } from '@bazaar/contract/api/address'
-import { isPartlyWithdrawn, isPickup, listWithdrawals } from '@bazaar/contract/api/order-status'
+import { formatAddressLines } from '@bazaar/contract/rules/address'
+import { isPartlyWithdrawn, isPickup, listWithdrawals } from '@bazaar/contract/rules/order-status'
 import { chooseCurrencyDisplay, followsEuRules } from '@bazaar/contract/store/region'
 import { translatePageTitles, translateTitle } from '@bazaar/contract/store/standard-titles'
 import { formatTaxNote, resolveTaxNote, type TaxSettings } from '@bazaar/contract/store/tax-note'

@@ -1,6 +1,6 @@
 /** What a search for orders matches. The server's index and the admin's instant filter both use it. */
 
-import type { OrderWithBuyer } from './buyer.ts'
+import type { OrderWithBuyer } from '../api/buyer.ts'
 import { storeKeyPrefix } from './order-status.ts'
 import { createWordMatcher, getSpellings, splitSearch, toSearchText } from './search-text.ts'
 

@@ -6,6 +6,7 @@
  * pass such an order through the order service's `RefundAllocation.describe` first, which leaves out the other units.
  */
 
+import type { Extra } from '../api/order.ts'
 import {
   calculateOrderTotal,
   calculateReturnedValue,
@@ -17,7 +18,6 @@ import {
   sumLineItems,
   sumRefundsByPurpose,
 } from './money.ts'
-import type { Extra } from './order.ts'
 
 export type RefundedOrder = Omit<RefundableOrder, 'state'>
 

@@ -1,8 +1,8 @@
 // A replacement is a linked order at no charge. The original keeps the money and the buyer.
-import type { Buyer } from './buyer.ts'
-import { parseScopedKey } from './idempotency-key.ts'
+import type { Buyer } from '../api/buyer.ts'
+import { parseScopedKey } from '../api/idempotency-key.ts'
+import type { OrderDetails } from '../api/order.ts'
 import { calculateOrderTotal } from './money.ts'
-import type { OrderDetails } from './order.ts'
 import { isPickup, isSaleIntact, type StatusOrder } from './order-status.ts'
 
 /** An order from the API or the log. A later log entry has the order's own key in `orderKey`. */

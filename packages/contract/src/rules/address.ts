@@ -1,5 +1,5 @@
 import { formatAddress } from 'localized-address-format'
-import type { Address } from './buyer.ts'
+import type { Address } from '../api/buyer.ts'
 
 /** A recipient's name and address, line by line, with the country's name in `language`. */
 export function formatAddressLines(

@@ -1,7 +1,7 @@
+import type { Extra, OrderDetails, OrderLine, OrderState } from '../api/order.ts'
+import type { OrderPayment, PaymentDetails, Withdrawal } from '../api/order-payment.ts'
+import type { Payment } from '../api/product-history.ts'
 import { calculateOrderTotal, calculateRefundBalance, sumAmounts, sumIssuedRefunds } from './money.ts'
-import type { Extra, OrderDetails, OrderLine, OrderState } from './order.ts'
-import type { OrderPayment, PaymentDetails, Withdrawal } from './order-payment.ts'
-import type { Payment } from './product-history.ts'
 
 /** The idempotency keys of the online store's orders start with this. A client's key can't, because it has a space. */
 export const storeKeyPrefix = 'store '

@@ -1,5 +1,5 @@
 /** Follows each line of an order through its replacements, to tell what the customer has now. */
-import type { OrderDetails, OrderLine } from './order.ts'
+import type { OrderDetails, OrderLine } from '../api/order.ts'
 
 type Order = Pick<OrderDetails, 'number' | 'state' | 'packed' | 'replaces'> & { lines: readonly OrderLine[] }
 

@@ -1,5 +1,5 @@
+import type { AdjustmentTotals, ExtraSales } from '../api/product-history.ts'
 import { sumAmounts } from './money.ts'
-import type { AdjustmentTotals, ExtraSales } from './product-history.ts'
 
 /** How many kinds of adjustments, such as shipping, the sales report lists by title. The rest are summed up. */
 export const maxListedAdjustments = 50

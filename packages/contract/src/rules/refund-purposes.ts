@@ -1,7 +1,7 @@
-import { BazaarError } from './errors.ts'
+import { BazaarError } from '../api/errors.ts'
+import type { OrderChange, OrderDetails, RefundPurpose } from '../api/order.ts'
+import type { OrderPayment } from '../api/order-payment.ts'
 import { sumAmounts, sumIssuedRefunds } from './money.ts'
-import type { OrderChange, OrderDetails, RefundPurpose } from './order.ts'
-import type { OrderPayment } from './order-payment.ts'
 
 /**
  * The most purposes that an order can have. They're limited because every later log entry of the order repeats them.

@@ -1,4 +1,4 @@
-import { trackingNumberPattern } from './limits.ts'
+import { trackingNumberPattern } from '../api/limits.ts'
 
 /** A parcel's tracking number. `carrier` is any name, or '' if it's unknown. */
 export interface Tracking {

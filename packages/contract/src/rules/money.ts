@@ -1,5 +1,5 @@
-import type { Extra, OrderDetails, OrderLine, RefundPurpose } from './order.ts'
-import type { OrderPayment, PaymentDetails } from './order-payment.ts'
+import type { Extra, OrderDetails, OrderLine, RefundPurpose } from '../api/order.ts'
+import type { OrderPayment, PaymentDetails } from '../api/order-payment.ts'
 
 /** Sums of money are exact up to this many decimal places. A price with more, such as 1/3, is rounded. */
 const maxDecimals = 9
