@@ -8,7 +8,7 @@ import { submitCancellation } from '../../packages/web/src/admin/orders/cancel-o
 import { submitRefund } from '../../packages/web/src/admin/orders/refund-form.ts'
 import { suggestRefundAmount } from '../../packages/web/src/admin/orders/refund-plan.ts'
 import {
-  getFirstOrderNumber,
+  getPaidOrderNumber,
   getReturnedValue,
   loadReplacements,
   restockOldUnit,
@@ -53,7 +53,7 @@ const listItems = async (number: number) => listSentItems(await shop.getOrder(nu
 /** Opens Return items, Refund, or Cancel order, and picks one unit of `sku`, or else everything. */
 async function openDialog(number: number, sku?: string, choice: object = {}) {
   const order = await shop.getOrder(number)
-  const rows = listReturnRows(order, await loadReplacements(getFirstOrderNumber(order)))
+  const rows = listReturnRows(order, await loadReplacements(getPaidOrderNumber(order)))
   const picked = sku ? rows.filter(({ item }) => item.line.name === sku).map(row => ({ ...row, units: 1 })) : rows
   const takeBack = () => returnReplacedItems(order, { rows, picked, restock: true, restocksUnsure: false, ...choice })
 

@@ -3,7 +3,7 @@ import t from 'tap'
 import { asJson } from '../../../../test/support/as-json.ts'
 import { assertShape } from '../../../../test/support/assert-shape.ts'
 import { CommandSender } from '../../src/orders/command-sender.ts'
-import { submitToAnyLeader } from '../../src/orders/older-leader.ts'
+import { submitWithOlderFallback } from '../../src/orders/older-leader.ts'
 import { OrderQueries } from '../../src/orders/queries.ts'
 import { createDeps } from '../fixtures/older-leader.ts'
 
@@ -66,7 +66,7 @@ t.test("a query that the leader rejects waits for the upgrade if it's valid, and
 t.test('a cart that keeps its prices reaches an older leader only at the current ones', async t => {
   const sender = new CommandSender({ ...createDeps(/keepPrices/), onResult: () => {} })
   const sell = (price: number, quantity = 1) =>
-    submitToAnyLeader(
+    submitWithOlderFallback(
       { type: 'order', key: 'a', lines: [{ name: 'Tux', quantity, price }], keepPrices: true },
       async sent => {
         const result = await sender.submit(sent)
@@ -93,11 +93,14 @@ t.test('a payment with line taxes is logged if an older leader takes over betwee
     }
 
     const sender = new CommandSender({ ...deps, onResult: () => {} })
-    return submitToAnyLeader({ type: 'payment', key: 'a', number: 1, ifIndex: 1, update: { payment } }, async sent => {
-      const result = await sender.submit(sent)
-      if (rejection !== undefined) throw rejection
-      return result
-    })
+    return submitWithOlderFallback(
+      { type: 'payment', key: 'a', number: 1, ifIndex: 1, update: { payment } },
+      async sent => {
+        const result = await sender.submit(sent)
+        if (rejection !== undefined) throw rejection
+        return result
+      },
+    )
   }
 
   await t.resolves(pay())
@@ -110,7 +113,7 @@ const newerCount = { ...olderCount, ifCounts: 3, allowShortage: true } as const
 /** Submits a count to a leader of version 1.8 that has two units available. Returns the command that it accepts. */
 function submitCount(command: Command) {
   const sender = new CommandSender({ ...createDeps(/allowShortage|ifCounts|isByPacker/), onResult: () => {} })
-  return submitToAnyLeader(command, async sent => {
+  return submitWithOlderFallback(command, async sent => {
     await sender.submit(sent)
     if (sent.type === 'stock' && sent.quantity < -2) throw new BazaarError('OUT_OF_STOCK', 'Tux: 2 in stock')
     return asJson(sent)
@@ -139,7 +142,7 @@ t.test("a packer's count has no older form, and neither has one that only the lo
       throw error
     }
 
-    t.equal(await submitToAnyLeader(command, reject).catch(rejection => rejection), error)
+    t.equal(await submitWithOlderFallback(command, reject).catch(rejection => rejection), error)
     t.strictSame(attempts, [command])
   }
 })

@@ -18,7 +18,7 @@ export interface SentItem<Sender extends Order = Order> {
   /** For a replacement: the old units that haven't come back. */
   away: number
   /** For a replacement: the original's return was recorded first, so its refund was waived for this item. */
-  isSettled: boolean
+  isRefundWaived: boolean
 }
 
 /** Lists each line of the original, followed by its replacements. Those of version 1.8 name no items, and are left out. */
@@ -29,7 +29,13 @@ export function listSentItems<Sender extends Order>(
   const links = replacements.flatMap(listLinks)
 
   return original.lines.flatMap(paidLine => {
-    const follow = (order: Sender, line: OrderLine, sent: number, away = 0, isSettled = false): SentItem<Sender>[] => {
+    const follow = (
+      order: Sender,
+      line: OrderLine,
+      sent: number,
+      away = 0,
+      isRefundWaived = false,
+    ): SentItem<Sender>[] => {
       const next = links.filter(({ from, sku }) => from === order.number && sku === line.name)
       const countReplaced = (afterReturn: boolean) =>
         next.reduce((sum, link) => sum + (Boolean(link.wasReturned) === afterReturn ? link.sent : 0), 0)
@@ -43,10 +49,10 @@ export function listSentItems<Sender extends Order>(
           link.line,
           link.sent,
           link.sent - link.back,
-          order === original ? link.wasReturned : isSettled,
+          order === original ? link.wasReturned : isRefundWaived,
         ),
       )
-      return [{ order, line, paidLine, kept, returned, unrecorded: 0, away, isSettled }, ...later]
+      return [{ order, line, paidLine, kept, returned, unrecorded: 0, away, isRefundWaived }, ...later]
     }
 
     const items = follow(original, paidLine, paidLine.quantity)
@@ -69,7 +75,7 @@ function matchReturns([own, ...replacements]: SentItem[]): void {
   if (own === undefined || own.order.replaces) return
 
   let unmatched = own.order.state === 'cancelled' ? own.line.quantity : own.line.returned
-  for (const item of replacements.filter(({ isSettled }) => !isSettled)) {
+  for (const item of replacements.filter(({ isRefundWaived }) => !isRefundWaived)) {
     const matched = Math.min(unmatched, item.returned)
     unmatched -= matched
     own.kept += matched

@@ -62,16 +62,16 @@ function listItemSteps(shown: OrderDetails, item: Item, items: readonly Item[]):
 
 /** If the return came first, the order should waive the value of the replacements that the customer keeps. */
 function listMoneySteps(order: OrderDetails, items: readonly Item[]): Step[] {
-  const settled = items.filter(({ isSettled, paidLine }) => isSettled && order.lines.includes(paidLine))
-  if (settled.length === 0 || order.state !== 'placed') return []
+  const waived = items.filter(({ isRefundWaived, paidLine }) => isRefundWaived && order.lines.includes(paidLine))
+  if (waived.length === 0 || order.state !== 'placed') return []
 
   const keptValue = getReturnedValue(
     order,
-    settled.map(item => [item, item.kept]),
+    waived.map(item => [item, item.kept]),
   )
   const unwaived = sumAmounts([keptValue, -(order.waived ?? 0)])
   if (isRoundingError(unwaived)) return []
-  if (unwaived < 0 && settled.some(({ returned }) => returned > 0)) {
+  if (unwaived < 0 && waived.some(({ returned }) => returned > 0)) {
     return [{ text: t('A replacement is back. If you owe the customer for it, click Mark as not settled.') }]
   }
 

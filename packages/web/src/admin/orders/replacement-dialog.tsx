@@ -24,7 +24,7 @@ import { assertSameVersion, updateOrderIfUnchanged } from './order-updates.ts'
 import { loadSkusWithoutShipping, needsShipping } from './parcel-contents.ts'
 import { getOutstandingRefund } from './refund-plan.ts'
 import { ReplacementList, useReplacements } from './replacement-links.tsx'
-import { canReplace, getFirstOrderNumber, getReturnedValue, type Item } from './replacements.ts'
+import { canReplace, getPaidOrderNumber, getReturnedValue, type Item } from './replacements.ts'
 import { EarlierRefunds } from './stripe-check.tsx'
 
 type Variant = { name: string; label: string }
@@ -75,17 +75,17 @@ export function ReplacementDialog({ state }: { state: DialogState }) {
     original,
     returned.map(({ item, quantity }) => [item, quantity]),
   )
-  const settledAmount = Math.min(returnedValue, getOutstandingRefund(original))
+  const waivedAmount = Math.min(returnedValue, getOutstandingRefund(original))
 
   const send = async () => {
-    if (settledAmount > 0) assertSameVersion(original, await loadOrder(original.number))
+    if (waivedAmount > 0) assertSameVersion(original, await loadOrder(original.number))
     const replacement = await sendReplacement(original.number, chosen, key)
 
     // The dialog has closed by now. If one of these steps fails, the order offers it again.
     if (isOldBack && hasOldItems)
       await updateOrderIfUnchanged(replacement, { back: chosen.map(({ quantity }) => quantity) })
-    if (settledAmount > 0)
-      await updateOrderIfUnchanged(original, { waived: sumAmounts([original.waived ?? 0, settledAmount]) })
+    if (waivedAmount > 0)
+      await updateOrderIfUnchanged(original, { waived: sumAmounts([original.waived ?? 0, waivedAmount]) })
   }
 
   // After a reload, the outbox may still be sending the replacement of an earlier dialog, which had another key.
@@ -119,9 +119,9 @@ export function ReplacementDialog({ state }: { state: DialogState }) {
           label={t('The old item is back: restock it')}
         />
       )}
-      {settledAmount > 0 && (
+      {waivedAmount > 0 && (
         <p>
-          {t('This takes the place of the {amount} refund that is due.', { amount: formatCurrency(settledAmount) })}
+          {t('This takes the place of the {amount} refund that is due.', { amount: formatCurrency(waivedAmount) })}
         </p>
       )}
       <div>
@@ -236,6 +236,6 @@ finishedListeners.push((request, response) => {
   // Right after a reload, the open order may not have loaded yet.
   const openNumber = Number(route.peek().itemId)
   const openOrder = cachedOrders.peek().get(openNumber)
-  if (openOrder === undefined || getFirstOrderNumber(openOrder) === replacement.replaces.order)
+  if (openOrder === undefined || getPaidOrderNumber(openOrder) === replacement.replaces.order)
     closeDialog(openNumber, 'replace')
 })

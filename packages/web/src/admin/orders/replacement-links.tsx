@@ -12,7 +12,7 @@ import type { OrderControls } from './order-actions.tsx'
 import { cachedOrders, getCachedOriginal } from './order-cache.ts'
 import { summarizeLines } from './order-helpers.ts'
 import { getOrderStatus } from './order-status.ts'
-import { getFirstOrderNumber, type Item, loadReplacements } from './replacements.ts'
+import { getPaidOrderNumber, type Item, loadReplacements } from './replacements.ts'
 import { listReturnRows, type ReturnRow } from './return-plan.ts'
 
 export interface Replacements {
@@ -28,7 +28,7 @@ export interface Replacements {
 
 /** The order's replacements. For a replacement, these are the other ones of its original. */
 export function useReplacements(order: OrderDetails): Replacements {
-  const original = getFirstOrderNumber(order)
+  const original = getPaidOrderNumber(order)
 
   // An order that needs no shipping, such as a sale in person, can't have been replaced.
   const load = async () => (order.packed === undefined ? [] : loadReplacements(original))

@@ -14,7 +14,7 @@ import { withReturns } from './refund-plan.ts'
 export type Item = SentItem<OrderDetails>
 
 /** The number of the order that was paid for: the original's for a replacement, and otherwise the order's own. */
-export const getFirstOrderNumber = (order: OrderDetails): number => getReplacedNumber(order) ?? order.number
+export const getPaidOrderNumber = (order: OrderDetails): number => getReplacedNumber(order) ?? order.number
 
 export function canReplace(order: OrderWithBuyer): boolean {
   const original = getCachedOriginal(order) ?? order

@@ -6,7 +6,7 @@ import { ApiRequestError } from '../../shared/api.ts'
 import { loadOrder } from './order-cache.ts'
 import { assertSameVersion, updateOrderIfUnchanged } from './order-updates.ts'
 import { createReturnChange, type Quantities, selectAllItems, withReturns } from './refund-plan.ts'
-import { getFirstOrderNumber, getReturnedValue, type Item, isRoundingError, loadReplacements } from './replacements.ts'
+import { getPaidOrderNumber, getReturnedValue, type Item, isRoundingError, loadReplacements } from './replacements.ts'
 
 export interface ReturnRow {
   id: string
@@ -44,17 +44,17 @@ export function toQuantities(order: OrderDetails, rows: readonly ReturnRow[]): Q
   for (const { item, units } of rows) {
     const { name } = item.paidLine
     const left = selectAllItems(order).get(name)
-    if (left && !item.isSettled) quantities.set(name, Math.min(left, (quantities.get(name) ?? 0) + units))
+    if (left && !item.isRefundWaived) quantities.set(name, Math.min(left, (quantities.get(name) ?? 0) + units))
   }
   return quantities
 }
 
 /** The order once the refund that was waived for these rows is due again. */
 export function withoutWaiver(order: OrderDetails, rows: readonly ReturnRow[]): OrderDetails {
-  const settled = rows.filter(({ item }) => item.isSettled).map(({ item, units }) => [item, units] as const)
-  if (settled.length === 0 || !order.waived) return order
+  const waived = rows.filter(({ item }) => item.isRefundWaived).map(({ item, units }) => [item, units] as const)
+  if (waived.length === 0 || !order.waived) return order
 
-  const rest = sumAmounts([order.waived, -getReturnedValue(order, settled)])
+  const rest = sumAmounts([order.waived, -getReturnedValue(order, waived)])
   return { ...order, waived: rest < 0 || isRoundingError(rest) ? 0 : rest }
 }
 
@@ -76,7 +76,7 @@ export async function returnReplacedItems(
 ): Promise<{ order: OrderDetails; quantities: Quantities }> {
   // Someone may have exchanged an item since the dialog opened.
   const needsCheck = picked.some(({ kind }) => seen.packed || kind === 'exchanged')
-  const replacements = needsCheck ? await loadReplacements(getFirstOrderNumber(seen)) : []
+  const replacements = needsCheck ? await loadReplacements(getPaidOrderNumber(seen)) : []
   if (needsCheck && describeRows(listReturnRows(seen, replacements)) !== describeRows(rows))
     throw new ApiRequestError('CHANGED', '')
 
