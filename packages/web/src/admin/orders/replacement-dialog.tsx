@@ -120,9 +120,7 @@ export function ReplacementDialog({ state }: { state: DialogState }) {
         />
       )}
       {waivedAmount > 0 && (
-        <p>
-          {t('This takes the place of the {amount} refund that is due.', { amount: formatCurrency(waivedAmount) })}
-        </p>
+        <p>{t('This takes the place of the {amount} refund that is due.', { amount: formatCurrency(waivedAmount) })}</p>
       )}
       <div>
         <h3>{t('Ship to')}</h3>
