@@ -4,7 +4,10 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 /** The upper limits of the buckets for request durations, in seconds. Most requests take less than a millisecond. */
 const durationBucketsSeconds = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10]
 
-/** A request is slow if its response begins this late. So a stream or a download isn't, however long it lasts. */
+/**
+ * A request counts as slow if its response takes this long to begin. Only the beginning is timed, because a stream or
+ * a download can last for minutes without anything being wrong.
+ */
 const slowRequestMs = 1000
 
 /** A histogram for Prometheus metrics: counts how many values fall into each bucket. */

@@ -55,7 +55,10 @@ export class RecordReader {
     return this.#deps.bodies.read(body)
   }
 
-  /** Tells this server's frontend that it no longer sees every change first. */
+  /**
+   * Called when another server forwards a command to this replica. Records can then change without passing through this
+   * server's frontend, so the frontend is woken to learn that its copy may be out of date.
+   */
   noteOtherServer(): void {
     if (!this.#hasOtherServers) this.wakeWaiters()
     this.#hasOtherServers = true

@@ -61,7 +61,7 @@ export const recordPaths = {
   storeSecrets: 'secret/store',
   /** Body: the online store's settings. Value: its tags and currency. The shop has a store if this record exists. */
   storeSettings: 'store/settings',
-  /** Values: the saved listings without their long texts, and where the ids of former listings lead. */
+  /** Values: the saved listings without their long texts. A deleted or merged listing leaves a redirect here. */
   listings: 'store/listing/',
   /** Bodies: the long texts of the listings that were saved together. */
   listingTexts: 'store/listing-texts/',

@@ -150,7 +150,8 @@ export function couldHideProducts(heading: string, cells: readonly string[]): bo
   const values = [...new Set(cells)]
   if (otherSubjectPattern.test(heading) || values.every(text => text === '')) return false
 
-  // Under `Show online`, one no is enough, whatever the other cells hold.
+  // A heading such as `Show online` already says that the column is about visibility. A single cell that says `no` may
+  // then hide a product, even if the other cells aren't yes or no.
   const question = readVisibilityHeading(heading)
   if (question !== null && values.some(text => readYesOrNo(text) === question.isNegated)) return true
 

@@ -19,7 +19,10 @@ const maxEventsPerSync = 500
 /** The pause after that, so that open tabs don't keep downloading the lists while the shop is busiest. */
 const listReloadPauseMs = 15_000
 
-/** How far the cache has followed the orders' events, and the log entries that change buyers and notes. */
+/**
+ * Where the next sync continues. `position` is the last order event that the cache has seen. Changing a buyer or a note
+ * causes no order event, so `index` is the last log entry that was checked for those changes.
+ */
 type Cursor = { position: number; index: number }
 
 /** Returns a function that stops it. */
