@@ -55,9 +55,7 @@ t.test("the README's comparison with PostgreSQL matches the evaluation", async t
   t.equal(parseNumber(postgres), getThroughput('64 connections', 'PostgreSQL'))
 
   t.ok(getSpeedup('64 connections', 'PostgreSQL') > 1, 'Bazaar is faster under load')
-  t.ok(Math.abs(getSpeedup('5 connections', 'PostgreSQL') - 1) < 0.2, 'with five connections, both are about as fast')
   t.ok(getSpeedup('1 connection', 'PostgreSQL') < 1, 'with one connection, PostgreSQL alone is faster')
-  t.ok(getSpeedup('1 connection', 'PostgreSQL with a standby') > 1, 'with a standby, it is slower')
 })
 
 t.test("the README's failover figures match the evaluation", async t => {

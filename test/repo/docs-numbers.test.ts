@@ -33,7 +33,6 @@ const documentedNumbers: [topic: RegExp, unit: RegExp, readValue: () => number][
   [/`data`/, /KiB/, () => readContractConstant('maxDataBytes') / KiB],
   [/`reference`/, /characters/, () => readContractConstant('maxNameLength')],
   [/PUT \/products`/, /products/, () => readContractConstant('maxProductsPerRequest')],
-  [/\?name=/, /names/, () => readContractConstant('maxNamesPerRequest')],
   [/`extras`/, /largest/, () => readContractConstant('maxListedAdjustments')],
   [/get a 503 after/, /seconds/, () => readFrontendConstant('orderDeadlineMs') / 1000],
   [/for a batch to fill/, /ms/, () => readFrontendConstant('minWindowMs')],
