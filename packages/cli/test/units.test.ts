@@ -3,11 +3,13 @@ import { chmodSync, mkdirSync, readdirSync, readFileSync, statSync, truncateSync
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
+import { readUnitVariable } from '@bazaar/cluster'
 import { runCommand } from '@bazaar/terminal'
 import t from 'tap'
 import { createTempDirectory } from '../../../test/support/temp-directory.ts'
 import { deployCheckCommand } from '../src/commands/deploy.ts'
 import { deployUnitsCommand } from '../src/commands/deploy-units.ts'
+import { renderUnitFiles } from '../src/systemd/units.ts'
 
 t.test('keeps the database URL out of unit files and refuses to switch storage on an existing shop', async t => {
   const directory = t.testdir({ units: {}, data: { 'order-1': {} } })
@@ -67,6 +69,43 @@ t.test('the frontend may write to its backup directory, and settings stay text i
 
   await writeUnits('--backup-to', 's3://bucket/a\nUser=root')
   t.notMatch(readUnit('frontend-1'), /^User=root|^ReadWritePaths="/m)
+})
+
+t.test('each directive gets an unusual path in the form that systemd reads there', async t => {
+  const env = { BAZAAR_DATABASE: 'postgres://db', BAZAAR_DATA: '/srv/a\nb\\n 5%' }
+  const [, unit] = renderUnitFiles([{ name: 'order-1', entry: '/opt/my $shop/main.js', env }], {
+    dataDirectory: '/srv/"my" 100%',
+    user: 'bazaar',
+    nodePath: '/opt/my $node',
+    secretsPath: '/etc/my 100%',
+  })
+  const text = unit?.text ?? ''
+
+  t.strictSame(text.match(/^\w+=.*my.*$/gm), [
+    String.raw`RequiresMountsFor="/srv/\"my\" 100%%"`,
+    'ConditionPathIsMountPoint=/srv/"my" 100%%',
+    'ExecStart="/opt/my $node" "/opt/my $$shop/main.js"',
+    'EnvironmentFile=/etc/my 100%%',
+    'WorkingDirectory=/srv/"my" 100%%',
+    String.raw`ReadWritePaths="/srv/\"my\" 100%%"`,
+  ])
+  t.equal(readUnitVariable(text, 'BAZAAR_DATA'), '/srv/a\nb\\n 5%')
+})
+
+t.test("deploy units rejects values that a unit can't hold, before it writes anything", async t => {
+  const directory = createTempDirectory()
+  const writeUnits = (...args: string[]) => runCommand(deployUnitsCommand, ['--to', directory, ...args])
+
+  await t.rejects(writeUnits('--data', `${directory}/a\nUser=root`), {
+    message: "--data can't contain line breaks or control characters",
+  })
+  await t.rejects(writeUnits('--data', directory, '--secrets', `${directory}/a\\`), {
+    message: "--secrets can't end with a space or a backslash",
+  })
+  await t.rejects(writeUnits('--data', directory, '--user', 'a b'), {
+    message: '--user must be a user name, got "a b"',
+  })
+  t.strictSame(readdirSync(directory), [])
 })
 
 t.test("only the frontend gets the bucket's access key, from a private file", async t => {

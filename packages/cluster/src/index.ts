@@ -30,6 +30,7 @@ export { maxLogFileBytes } from './process-output.ts'
 export { bazaarCommand, formatShopCommand } from './shell.ts'
 export { readProcStat } from './startup-timeout.ts'
 export { fetchLogFormat, type ProcessStatus, type SupervisorStatus, sendProcessRequest } from './status.ts'
+export { readUnitProperty, runSystemctl } from './systemctl.ts'
 export {
   buildTopology,
   type ClusterSettings,
@@ -41,10 +42,16 @@ export {
   readDeployedUnits,
   readIfPermitted,
   readServiceUnit,
-  readUnitProperty,
   readUnitVariable,
   serviceUnitPath,
-  unescapeUnitValue,
   unitDirectory,
 } from './unit-files.ts'
+export {
+  escapeUnitSpecifiers,
+  escapeUnitVariables,
+  formatEnvironmentLine,
+  quoteUnitValue,
+  quoteUnitValueIfNeeded,
+  unescapeUnitValue,
+} from './unit-quoting.ts'
 export { getRecoveryAdvice } from './wait-until-ready.ts'

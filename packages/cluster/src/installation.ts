@@ -2,13 +2,8 @@
 import { hasListener, pathExists, socketPath } from '@bazaar/data-directory'
 import { controlSocketName, listReplicaDirectories, nodeFilePath } from './data-directory.ts'
 import { formatShopCommand } from './shell.ts'
-import {
-  type DeployedUnits,
-  namesDataDirectory,
-  readDeployedUnits,
-  readServiceUnit,
-  readUnitProperty,
-} from './unit-files.ts'
+import { readUnitProperty } from './systemctl.ts'
+import { type DeployedUnits, namesDataDirectory, readDeployedUnits, readServiceUnit } from './unit-files.ts'
 
 export interface Installation {
   /** Started by hand with `up`, by a service that runs `up`, or by one systemd unit for each process. */

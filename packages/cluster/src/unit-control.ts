@@ -1,6 +1,4 @@
 /** Controls a shop whose processes each have a systemd unit, as `bazaar deploy units` writes them. */
-import { execFile } from 'node:child_process'
-import { promisify } from 'node:util'
 import { pollUntil } from '@bazaar/contract'
 import { findLostLogProblem, hasListener, socketPath } from '@bazaar/data-directory'
 import {
@@ -15,23 +13,30 @@ import { explainStoppedShop } from './installation.ts'
 import type { ManagedProcess, ProcessState } from './managed-process.ts'
 import { readProcStat } from './startup-timeout.ts'
 import { fetchProcessStatus } from './status.ts'
+import { readUnitProperties, runSystemctl } from './systemctl.ts'
 import { getServiceName } from './topology.ts'
 import type { DeployedUnits } from './unit-files.ts'
 
 type UnitProcess = Pick<ManagedProcess, 'name' | 'pid' | 'state'>
 
+/**
+ * Signals only the unit's main process. On older kernels, systemd 255 can report a failure after it has signaled the
+ * whole unit. Version 252 renamed the option to `--kill-whom`, and still accepts the old name as an abbreviation.
+ */
+const killArgs = ['kill', '--kill-who=main']
+
 /** The arguments of systemctl for each action, and the states in which the action makes sense. */
 const actions: Record<ProcessAction, { args: string[]; states: ProcessState[] }> = {
-  kill: { args: ['kill', '--signal=KILL'], states: ['starting', 'up', 'paused'] },
-  pause: { args: ['kill', '--signal=STOP'], states: ['starting', 'up'] },
-  resume: { args: ['kill', '--signal=CONT'], states: ['paused'] },
+  kill: { args: [...killArgs, '--signal=KILL'], states: ['starting', 'up', 'paused'] },
+  pause: { args: [...killArgs, '--signal=STOP'], states: ['starting', 'up'] },
+  resume: { args: [...killArgs, '--signal=CONT'], states: ['paused'] },
   start: { args: ['start'], states: ['down'] },
   restart: { args: ['restart'], states: ['down', 'starting', 'up', 'paused'] },
 }
 
 export function connectUnits(dataDir: string, { url, processNames }: DeployedUnits): ClusterControl {
   const listProcesses = async (): Promise<UnitProcess[]> => {
-    const processes = await Promise.all(processNames.map(name => inspectProcess(dataDir, name)))
+    const processes = await inspectProcesses(dataDir, processNames)
     if (processes.some(({ state }) => state !== 'down')) return processes
     throw new ClusterError('NOT_RUNNING', await explainStoppedShop(dataDir))
   }
@@ -56,8 +61,8 @@ export function connectUnits(dataDir: string, { url, processNames }: DeployedUni
         if (!states.includes(state))
           throw new ClusterError('WRONG_STATE', `can't ${action} ${name}, because it is ${state}`)
 
-        await runSystemctl(name, ...args)
-        if (keepDown) await runSystemctl(name, 'stop')
+        runSystemctl(...args, getUnitName(name))
+        if (keepDown) runSystemctl('stop', getUnitName(name))
         if (action === 'start' || action === 'restart') await waitUntilUp(dataDir, name)
         return name
       },
@@ -65,23 +70,25 @@ export function connectUnits(dataDir: string, { url, processNames }: DeployedUni
   )
 }
 
-async function inspectProcess(dataDir: string, name: string): Promise<UnitProcess> {
-  // If systemd doesn't respond, the socket still shows whether the process is up.
-  const pid = Number(await runSystemctl(name, 'show', '--property=MainPID', '--value').catch(() => '')) || null
+function inspectProcesses(dataDir: string, names: readonly string[]): Promise<UnitProcess[]> {
+  const properties = readUnitProperties(names.map(getUnitName), ['MainPID'])
+  return Promise.all(
+    names.map((name, index) => inspectProcess(dataDir, name, Number(properties[index]?.MainPID) || null)),
+  )
+}
 
+async function inspectProcess(dataDir: string, name: string, pid: number | null): Promise<UnitProcess> {
   if (readProcStat(pid)[1] === 'T') return { name, pid, state: 'paused' }
+  // If systemd doesn't respond, the socket still shows whether the process is up.
   if (await hasListener(socketPath(dataDir, name))) return { name, pid, state: 'up' }
   return { name, pid, state: pid === null ? 'down' : 'starting' }
 }
 
 async function waitUntilUp(dataDir: string, name: string): Promise<void> {
   await pollUntil(() => hasListener(socketPath(dataDir, name)), startTimeoutMs)
-  assertStarted(await inspectProcess(dataDir, name))
+  for (const process of await inspectProcesses(dataDir, [name])) assertStarted(process)
 }
 
-async function runSystemctl(processName: string, ...args: string[]): Promise<string> {
-  const { stdout } = await promisify(execFile)('systemctl', [...args, `bazaar-${processName}`]).catch(error => {
-    throw new ClusterError('WRONG_STATE', `systemctl ${args[0]} failed: ${error.stderr?.trim() || error.message}`)
-  })
-  return stdout
+function getUnitName(processName: string): string {
+  return `bazaar-${processName}`
 }

@@ -1,8 +1,9 @@
 /** Reads the systemd units that `bazaar service install` and `bazaar deploy units` have written. */
-import { spawnSync } from 'node:child_process'
 import { readFileSync, realpathSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { buildFrontendUrl } from './public-port.ts'
+import { readUnitProperty } from './systemctl.ts'
+import { unescapeUnitValue } from './unit-quoting.ts'
 
 export const unitDirectory = '/etc/systemd/system'
 export const serviceUnitPath = join(unitDirectory, 'bazaar.service')
@@ -49,16 +50,6 @@ export function namesDataDirectory(unitText: string, dataDir: string): boolean {
 export function readUnitVariable(unitText: string, variable: string): string | undefined {
   const value = new RegExp(String.raw`"${variable}=((?:\\.|[^"\\])*)"`).exec(unitText)?.[1]
   return value && unescapeUnitValue(value)
-}
-
-export function unescapeUnitValue(text: string): string {
-  return text.replace(/\\(.)/g, '$1').replaceAll('%%', '%')
-}
-
-/** Reads one property of a systemd unit. Returns an empty string if systemd isn't installed. */
-export function readUnitProperty(unit: string, property: string): string {
-  const { stdout } = spawnSync('systemctl', ['show', `--property=${property}`, '--value', unit], { encoding: 'utf8' })
-  return stdout?.trim() ?? ''
 }
 
 /** Returns an empty string if the file is missing, or if this user may not read it. */

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { connectCluster, describeService, findUnits } from '@bazaar/cluster'
 import { localFilePath, pathExists } from '@bazaar/data-directory'
 import { CommandLineError, dataOption, defineCommand, enterDataDirectory, runProgram } from '@bazaar/terminal'
-import { findUnitByPid } from '../systemd/systemctl.ts'
+import { findUnitByPid } from '../systemd/unit-state.ts'
 import { LogTail } from './log-tail.ts'
 
 const pollIntervalMs = 250

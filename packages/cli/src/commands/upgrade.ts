@@ -11,6 +11,7 @@ import {
   fetchKeptFormat,
   fetchLogFormat,
   formatShopCommand,
+  runSystemctl,
   type SupervisorStatus,
   sendProcessRequest,
 } from '@bazaar/cluster'
@@ -22,6 +23,7 @@ import {
   dataOption,
   defineCommand,
   enterDataDirectory,
+  exitCodes,
   projectRoot,
   requireSourceCheckout,
   runProgram,
@@ -210,7 +212,10 @@ async function upgradeWithDowntime(status: SupervisorStatus, isDowntimeAllowed: 
 
   const unit = await stopShop(status)
   activateNewBuild(dataDirectory)
-  if (unit !== null) return runProgram('systemctl', ['start', unit])
+  if (unit !== null) {
+    runSystemctl('start', unit)
+    return exitCodes.ok
+  }
 
   const upArgs = [...argv.slice(argv.indexOf('up')), '--detach']
   return runProgram(join(projectRoot, 'bin/bazaar'), upArgs, { cwd: env.PWD ?? dataDirectory, env })

@@ -1,10 +1,9 @@
 /** Makes systemd restart a crashed Caddy, for as long as Caddy serves the shop. */
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
-import { formatShopCommand, readIfPermitted } from '@bazaar/cluster'
+import { formatShopCommand, readIfPermitted, runSystemctl } from '@bazaar/cluster'
 import { readSiteDomain } from './caddy.ts'
 import { findInstalledUnit } from './service-unit.ts'
-import { runSystemctl } from './systemctl.ts'
 
 /** systemd applies drop-ins in alphabetical order, so the `override.conf` of `systemctl edit` takes precedence. */
 const dropInPath = '/etc/systemd/system/caddy.service.d/bazaar.conf'

@@ -1,4 +1,5 @@
 /** The service's root-only environment file, in the format of `EnvironmentFile=` in systemd.exec(5). */
+import { formatEnvironmentLine } from '@bazaar/cluster'
 
 export const serviceEnvironmentFile = '/etc/bazaar.env'
 
@@ -32,7 +33,7 @@ export function updateEnvironmentFile(text: string, changes: Variables): string 
   const takeLine = (name: string) => {
     const value = pending.get(name)
     pending.delete(name)
-    return value ? `${name}="${value.replace(/["\\`$]/g, '\\$&')}"\n` : ''
+    return value ? formatEnvironmentLine(name, value) : ''
   }
 
   const updated = text.replace(assignmentPattern, (line, name) => (changedNames.has(name) ? takeLine(name) : line))

@@ -6,6 +6,7 @@ import {
   formatShopCommand,
   listReplicaDirectories,
   readIfPermitted,
+  runSystemctl,
   serviceUnitPath,
 } from '@bazaar/cluster'
 import type { ColumnOverrides } from '@bazaar/products'
@@ -25,7 +26,7 @@ import { ConfigChanges } from './config-changes.ts'
 import { serviceEnvironmentFile, updateEnvironmentFile, type Variables } from './environment-file.ts'
 import { type InstalledUnit, renderServiceUnit, type ServiceUnitOptions } from './service-unit.ts'
 import { assertServiceCanRead, handOverDataDirectory, prepareBackupDirectory } from './service-user.ts'
-import { findUnitByPid, isUnitActive, runSystemctl, startUnit } from './systemctl.ts'
+import { findUnitByPid, isUnitActive, startUnit } from './unit-state.ts'
 
 export interface ServicePlan {
   unit: ServiceUnitOptions

@@ -123,13 +123,21 @@ export function planSecretChanges(backupTo: string | undefined, env: NodeJS.Proc
 }
 
 /** Throws for values that a unit file can't hold as plain text. */
-export function assertFitsInUnit({ user, host, dataDirectory }: ServiceUnitOptions): void {
+export function assertFitsInUnit({
+  user,
+  host,
+  dataDirectory,
+}: Pick<ServiceUnitOptions, 'user' | 'host' | 'dataDirectory'>): void {
   if (!/^\w[\w.@-]*$/.test(user)) throw new CommandLineError(`--user must be a user name, got ${JSON.stringify(user)}`)
   if (!/^[\w.:-]+$/.test(host)) throw new CommandLineError(`--host must be an address, got ${JSON.stringify(host)}`)
 
-  // WorkingDirectory can't be quoted.
-  assertSingleLine('--data', dataDirectory)
-  if (/[\s\\]$/.test(dataDirectory)) throw new CommandLineError("--data can't end with a space or a backslash")
+  assertUnquotedPathFits('--data', dataDirectory)
+}
+
+/** Directives such as `WorkingDirectory` and `EnvironmentFile` take no quotes, so some paths can't be written there. */
+export function assertUnquotedPathFits(option: string, path: string): void {
+  assertSingleLine(option, path)
+  if (/[\s\\]$/.test(path)) throw new CommandLineError(`${option} can't end with a space or a backslash`)
 }
 
 /** Doesn't quote the value, because it may be a secret. */

@@ -1,18 +1,21 @@
 /** The single unit that `bazaar service install` writes. It runs `bazaar up`, which supervises the other processes. */
 
-import { execFileSync } from 'node:child_process'
 import { existsSync, realpathSync, writeFileSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
-import { formatShopCommand, readServiceUnit, readUnitVariable, unescapeUnitValue } from '@bazaar/cluster'
+import {
+  escapeUnitSpecifiers,
+  escapeUnitVariables,
+  formatShopCommand,
+  quoteUnitValue,
+  readServiceUnit,
+  readUnitVariable,
+  runSystemctl,
+  unescapeUnitValue,
+} from '@bazaar/cluster'
 import { shellQuote } from '@bazaar/contract'
 import { cliEntryPoint, projectRoot } from '@bazaar/terminal'
 import { serviceEnvironmentFile } from './environment-file.ts'
-import {
-  hardeningDirectives,
-  quoteUnitValue,
-  renderBackupDirectoryDirectives,
-  renderCapabilityDirectives,
-} from './units.ts'
+import { hardeningDirectives, renderBackupDirectoryDirectives, renderCapabilityDirectives } from './units.ts'
 
 /** What the unit itself says. It's world-readable, so all other options are in the environment file. */
 export interface ServiceUnitOptions {
@@ -78,7 +81,7 @@ export function updateInstalledUnit(dataDirectory: string): void {
   )
   if (process.getuid?.() === 0 && customDirectives.length === 0) {
     writeFileSync(installed.path, newText)
-    execFileSync('systemctl', ['daemon-reload'])
+    runSystemctl('daemon-reload')
     console.log(`updated ${installed.path}`)
   } else {
     printUpdateInstructions(installed, customDirectives)
@@ -105,8 +108,7 @@ function printUpdateInstructions(unit: InstalledUnit, customDirectives: readonly
 export function renderServiceUnit(options: ServiceUnitOptions): string {
   const { user, dataDirectory, host, port, isClassroom, backupDirectory } = options
 
-  // systemd expands `$` in the arguments of a command, and nowhere else.
-  const entryPoint = quoteUnitValue(cliEntryPoint.replaceAll('$', '$$$$'))
+  const entryPoint = quoteUnitValue(escapeUnitVariables(cliEntryPoint))
   const backupDirectives = backupDirectory === null ? '' : renderBackupDirectoryDirectives(backupDirectory)
 
   return `[Unit]
@@ -124,7 +126,7 @@ ExecStart=${quoteUnitValue(findStableNodePath())} ${entryPoint} up${isClassroom 
 Environment=${quoteUnitValue(`BAZAAR_DATA=${dataDirectory}`)} BAZAAR_HOST=${host} BAZAAR_PORT=${port} BAZAAR_LOGS=stdout
 EnvironmentFile=-${serviceEnvironmentFile}
 User=${user}
-WorkingDirectory=${dataDirectory.replaceAll('%', '%%')}
+WorkingDirectory=${escapeUnitSpecifiers(dataDirectory)}
 Restart=always
 RestartSec=1s
 # Signal only the supervisor, which stops the other processes in order and restarts any that the kernel kills.

@@ -1,13 +1,20 @@
 /** The units of a deployed shop, where systemd supervises each process directly. */
 import { isAbsolute } from 'node:path'
-import { getServiceName, type ProcessSpec } from '@bazaar/cluster'
+import {
+  escapeUnitSpecifiers,
+  escapeUnitVariables,
+  getServiceName,
+  type ProcessSpec,
+  quoteUnitValue,
+  quoteUnitValueIfNeeded,
+} from '@bazaar/cluster'
 import { lostLogExitCode } from '@bazaar/data-directory'
 
 export interface SystemdUnitOptions {
   dataDirectory: string
   user: string
   nodePath: string
-  secretsPath?: string
+  secretsPath: string
   /** The file with the access key for `--backup-to s3://`, which only the frontend gets. It may be missing. */
   bucketKeyPath?: string | undefined
 }
@@ -59,9 +66,9 @@ function renderProcessUnit({ name, entry, env }: ProcessSpec, options: SystemdUn
   const { dataDirectory, user, nodePath, secretsPath, bucketKeyPath } = options
   const { BAZAAR_DATABASE: databaseUrl, ...publicEnv } = env
   const variables = Object.entries(publicEnv).map(([key, value]) => `Environment=${quoteUnitValue(`${key}=${value}`)}`)
-  if (databaseUrl) variables.push(`EnvironmentFile=${secretsPath}`)
+  if (databaseUrl) variables.push(`EnvironmentFile=${escapeUnitSpecifiers(secretsPath)}`)
   const isFrontend = getServiceName(name) === 'frontend'
-  if (isFrontend && bucketKeyPath) variables.push(`EnvironmentFile=-${bucketKeyPath}`)
+  if (isFrontend && bucketKeyPath) variables.push(`EnvironmentFile=-${escapeUnitSpecifiers(bucketKeyPath)}`)
   const memory = isFrontend ? frontendMemoryLimits : defaultMemoryLimits
   const backupTo = env.BAZAAR_BACKUP_TO ?? ''
   const backupDirectoryDirectives = isAbsolute(backupTo) ? renderBackupDirectoryDirectives(backupTo) : ''
@@ -71,17 +78,17 @@ Description=Bazaar: ${name}
 PartOf=${targetUnit}
 After=network.target
 ${isFrontend ? '' : stopOrderDirectives}# Without the data volume, the process would write to the empty mount point.
-RequiresMountsFor=${dataDirectory}
-ConditionPathIsMountPoint=${dataDirectory}
+RequiresMountsFor=${quoteUnitValueIfNeeded(dataDirectory)}
+ConditionPathIsMountPoint=${escapeUnitSpecifiers(dataDirectory)}
 # Always restart, no matter how often the process dies.
 StartLimitIntervalSec=0
 
 [Service]
 Type=exec
-ExecStart=${nodePath} ${entry}
+ExecStart=${quoteUnitValueIfNeeded(nodePath)} ${quoteUnitValueIfNeeded(escapeUnitVariables(entry))}
 ${variables.join('\n')}
 User=${user}
-WorkingDirectory=${dataDirectory}
+WorkingDirectory=${escapeUnitSpecifiers(dataDirectory)}
 Restart=always
 RestartSec=200ms
 RestartPreventExitStatus=${lostLogExitCode}
@@ -96,7 +103,7 @@ MemoryMax=${memory.max}
 TasksMax=64
 ${renderNetworkDirectives(env)}
 ${hardeningDirectives}
-${isFrontend ? backupDirectives : ''}ReadWritePaths=${dataDirectory}
+${isFrontend ? backupDirectives : ''}ReadWritePaths=${quoteUnitValueIfNeeded(dataDirectory)}
 ${backupDirectoryDirectives}`
 }
 
@@ -105,12 +112,6 @@ export function renderBackupDirectoryDirectives(directory: string): string {
   return `# Nightly backups. The shop starts even if their disk is missing.
 ReadWritePaths=${quoteUnitValue(`-${directory}`)}
 `
-}
-
-/** Quotes a value for a unit file. Doubles each `%`, which systemd would otherwise read as a specifier. */
-export function quoteUnitValue(text: string): string {
-  const escaped = text.replace(/["\\]/g, '\\$&').replaceAll('%', '%%')
-  return `"${escaped.replaceAll('\n', '\\n').replaceAll('\r', '\\r')}"`
 }
 
 /** Only the frontend and database clients get network access, and never to the EC2 metadata service. */

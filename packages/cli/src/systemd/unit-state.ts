@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
-import { ClusterError, readUnitProperty } from '@bazaar/cluster'
+import { ClusterError, readUnitProperty, runSystemctl } from '@bazaar/cluster'
 
 /** How many lines of the journal to show when a unit fails to start. */
 const maxJournalLines = 30
@@ -20,16 +20,19 @@ export function isUnitActive(unit: string): boolean {
   return readUnitProperty(unit, 'ActiveState') === 'active'
 }
 
-export function runSystemctl(...args: string[]): void {
-  const { status, stderr } = spawnSync('systemctl', args, { encoding: 'utf8' })
-  if (status !== 0) throw new ClusterError('WRONG_STATE', `systemctl ${args.join(' ')} failed: ${stderr?.trim()}`)
-}
-
 /** Waits until the unit is ready. If it fails, the error includes what it logged. */
 export function startUnit(unit: string, action: 'start' | 'restart' | 'reload-or-restart'): void {
   const since = `--since=@${Math.floor(Date.now() / 1000)}`
-  if (spawnSync('systemctl', [action, unit]).status === 0) return
 
+  try {
+    runSystemctl(action, unit)
+  } catch {
+    const lines = readFailedRun(unit, since)
+    throw new ClusterError('NOT_READY', `${unit}.service failed to start; its log ends with:\n  ${lines.join('\n  ')}`)
+  }
+}
+
+function readFailedRun(unit: string, since: string): string[] {
   spawnSync('journalctl', ['--sync'])
   const options = [`--unit=${unit}`, since, '--output=cat', '--no-pager', '--quiet']
   const { stdout } = spawnSync('journalctl', options, { encoding: 'utf8' })
@@ -38,7 +41,5 @@ export function startUnit(unit: string, action: 'start' | 'restart' | 'reload-or
   // together with `--since`, some versions of journalctl return the first lines instead of the last.
   const runs = (stdout ?? '').trim().split(/\n(?=Starting )/)
   const failedRun = runs.find(run => run.startsWith('Starting ')) ?? runs.join('\n')
-  const lines = failedRun.split('\n').slice(-maxJournalLines)
-
-  throw new ClusterError('NOT_READY', `${unit}.service failed to start; its log ends with:\n  ${lines.join('\n  ')}`)
+  return failedRun.split('\n').slice(-maxJournalLines)
 }

@@ -1,0 +1,144 @@
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { readFileSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import { delimiter, join } from 'node:path'
+import { socketPath } from '@bazaar/data-directory'
+import t, { type Test } from 'tap'
+import { createTempDirectory } from '../../../test/support/temp-directory.ts'
+import { waitFor } from '../../../test/support/wait.ts'
+import { readProcStat } from '../src/startup-timeout.ts'
+import { connectUnits } from '../src/unit-control.ts'
+
+/** Answers `show` from the files UNIT.pid, and records every other command. The file `failure` makes it fail. */
+const mockSystemctl = `#!/bin/sh
+cd "$(dirname "$0")"
+if [ -e failure ]; then cat failure >&2; exit 1; fi
+if [ "$1" != show ]; then echo "$*" >>calls; exit; fi
+for unit; do
+  case $unit in bazaar-*) printf 'MainPID=%s\\n\\n' "$(cat "$unit.pid" 2>/dev/null || echo 0)" ;; esac
+done
+`
+
+/** No process has this id, so it never counts as paused. */
+const unusedPid = 99_999_999
+
+function setUpUnits(t: Test) {
+  const directory = createTempDirectory()
+  const write = (name: string, text: string) => writeFileSync(join(directory, name), text, { mode: 0o755 })
+  write('systemctl', mockSystemctl)
+  write('calls', '')
+
+  const { PATH } = process.env
+  process.env.PATH = directory + delimiter + PATH
+  t.teardown(() => {
+    process.env.PATH = PATH
+  })
+
+  const processNames = ['order-1', 'catalog-1', 'frontend-1']
+  const units = { url: 'http://127.0.0.1:80', processNames, usesDatabase: false, tokenParameter: undefined }
+  const control = connectUnits(directory, units)
+  const setPid = (name: string, pid: number) => write(`bazaar-${name}.pid`, String(pid))
+
+  const startProcess = async (name: string, status: object = {}) => {
+    setPid(name, unusedPid)
+    const server = createServer((_request, response) => response.end(JSON.stringify(status)))
+    await once(server.listen(socketPath(directory, name)), 'listening')
+    t.teardown(() => server.close())
+  }
+
+  return {
+    control,
+    write,
+    setPid,
+    startProcess,
+    readCalls: () => readFileSync(join(directory, 'calls'), 'utf8').split('\n').slice(0, -1),
+    listStates: async () => (await control.status()).processes.map(({ name, pid, state }) => [name, pid, state]),
+  }
+}
+
+t.test('a process is up if it listens, starting if it only has a pid, and down otherwise', async t => {
+  const { startProcess, setPid, listStates } = setUpUnits(t)
+  await startProcess('order-1')
+  setPid('frontend-1', 99_999_998)
+
+  t.strictSame(await listStates(), [
+    ['order-1', unusedPid, 'up'],
+    ['catalog-1', null, 'down'],
+    ['frontend-1', 99_999_998, 'starting'],
+  ])
+})
+
+t.test('a shop whose processes are all down is not running', async t => {
+  await t.rejects(setUpUnits(t).control.status(), { reason: 'NOT_RUNNING' })
+})
+
+t.test("if systemd doesn't respond, the sockets give the states, and an action reports the error", async t => {
+  const { control, startProcess, write, listStates } = setUpUnits(t)
+  await startProcess('catalog-1')
+  write('failure', 'Failed to connect to bus\n')
+
+  t.strictSame(await listStates(), [
+    ['order-1', null, 'down'],
+    ['catalog-1', null, 'up'],
+    ['frontend-1', null, 'down'],
+  ])
+  await t.rejects(control.restart('catalog-1'), {
+    reason: 'WRONG_STATE',
+    message: 'systemctl restart bazaar-catalog-1 failed: Failed to connect to bus',
+  })
+})
+
+t.test('signals go only to the main process, with the option that every version of systemd knows', async t => {
+  const { control, startProcess, readCalls } = setUpUnits(t)
+  await startProcess('order-1', { role: 'leader', term: 1 })
+  await startProcess('frontend-1')
+
+  t.equal(await control.kill('leader'), 'order-1')
+  t.equal(await control.pause('frontend-1'), 'frontend-1')
+  t.equal(await control.kill('frontend-1', { keepDown: true }), 'frontend-1')
+  t.strictSame(readCalls(), [
+    'kill --kill-who=main --signal=KILL bazaar-order-1',
+    'kill --kill-who=main --signal=STOP bazaar-frontend-1',
+    'kill --kill-who=main --signal=KILL bazaar-frontend-1',
+    'stop bazaar-frontend-1',
+  ])
+})
+
+t.test('start waits until the process listens', async t => {
+  const { control, startProcess, readCalls } = setUpUnits(t)
+  await startProcess('order-1')
+
+  const started = control.start('catalog-1')
+  await waitFor('systemctl has run', () => readCalls().length > 0)
+  await startProcess('catalog-1')
+  t.equal(await started, 'catalog-1')
+  t.strictSame(readCalls(), ['start bazaar-catalog-1'])
+})
+
+t.test('an action on an unknown process, or on one in the wrong state, changes nothing', async t => {
+  const { control, startProcess, readCalls } = setUpUnits(t)
+  await startProcess('order-1')
+
+  await t.rejects(control.kill('order-9'), { reason: 'UNKNOWN_PROCESS' })
+  await t.rejects(control.kill('catalog-1'), { message: "can't kill catalog-1, because it is down" })
+  await t.rejects(control.start('order-1'), { message: "can't start order-1, because it is up" })
+  await t.rejects(control.resume('order-1'), { message: "can't resume order-1, because it is up" })
+  t.strictSame(readCalls(), [])
+})
+
+// The state comes from /proc, which only Linux has.
+if (process.platform === 'linux') {
+  t.test('a stopped process is paused, and can be resumed', async t => {
+    const { control, setPid, readCalls, listStates } = setUpUnits(t)
+    const child = spawn('cat')
+    t.teardown(() => child.kill('SIGKILL'))
+    child.kill('SIGSTOP')
+    await waitFor('the process has stopped', () => readProcStat(child.pid ?? null)[1] === 'T')
+    setPid('order-1', child.pid ?? 0)
+
+    t.strictSame((await listStates())[0], ['order-1', child.pid, 'paused'])
+    await control.resume('order-1')
+    t.strictSame(readCalls(), ['kill --kill-who=main --signal=CONT bazaar-order-1'])
+  })
+}
