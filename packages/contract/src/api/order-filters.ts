@@ -38,6 +38,7 @@ export const OrderFilters = Type.Object({
     true,
     'Only pickup orders that are ready, are not refunded in full, and have no `data.pickedUpAt` yet.',
   ),
+  awaitingReturn: oneWayFlag(true, 'Only replacements with an old item that is neither back nor written off.'),
 })
 
 export type OrderFilters = Static<typeof OrderFilters>

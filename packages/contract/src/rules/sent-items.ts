@@ -15,7 +15,7 @@ export interface SentItem<Sender extends Order = Order> {
   returned: number
   /** For a replacement: the returned units that the original's line doesn't count yet. */
   unrecorded: number
-  /** For a replacement: the old units that haven't come back. */
+  /** For a replacement: the old units that are neither back nor written off. */
   away: number
   /** For a replacement: the original's return was recorded first, so its refund was waived for this item. */
   isRefundWaived: boolean
@@ -69,6 +69,9 @@ function listLinks<Sender extends Order>(order: Sender) {
     return { ...item, order, line, sent: wasStopped ? Math.max(item.back, line.returned) : line.quantity }
   })
 }
+
+/** Whether the order is a replacement with an old item that is neither back nor written off. */
+export const isAwaitingReturn = (order: Order): boolean => listLinks(order).some(({ sent, back }) => sent > back)
 
 /** A replacement's return is recorded on it for the stock, and on the original for the money. It must count once. */
 function matchReturns([own, ...replacements]: SentItem[]): void {

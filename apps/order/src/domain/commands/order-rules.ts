@@ -5,7 +5,7 @@ import { type ChangeContext, type OrderTransition, wrongStateError } from './ord
 import { payOrder } from './paying.ts'
 import { refund, waive } from './refunds.ts'
 import { expireOrder, reserve } from './reservations.ts'
-import { assertOnlyReturns, recordReturns, restockReplaced } from './returns.ts'
+import { assertOnlyReturns, recordOldItems, recordReturns } from './returns.ts'
 import { setPacked, setTracking } from './shipping.ts'
 
 /** The two things that can happen to an existing order. Both are pure functions. */
@@ -30,7 +30,7 @@ export function changeOrder(order: LoggedOrder, change: OrderChange, context: Ch
 function dispatchChange(order: LoggedOrder, change: OrderChange, context: ChangeContext): OrderTransition | null {
   const { restock = true, lines = [] } = change
   if (change.state === 'cancelled') return cancelOrder(order, restock)
-  if (change.back !== undefined) return restockReplaced(order, change.back)
+  if (change.back !== undefined) return recordOldItems(order, change.back, restock)
   if (change.hold !== undefined) return reserve(order, context.now + change.hold * 1000)
   if (change.refunded !== undefined) return refund(order, change.refunded, change)
   if (change.waived !== undefined) return waive(order, change.waived)

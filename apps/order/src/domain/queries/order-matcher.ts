@@ -59,6 +59,7 @@ function createConditions(
 
   return {
     awaitingPickup: ifSet(filters.awaitingPickup, () => ({ flags: ['awaitingPickup'] })),
+    awaitingReturn: ifSet(filters.awaitingReturn, () => ({ flags: ['awaitingReturn'] })),
     owed: ifSet(filters.owed, () => ({ flags: ['owed'] })),
     state: ifSet(filters.state, state => ({
       flags: state === 'held' ? [heldFlag] : undefined,

@@ -8,9 +8,20 @@ import {
   type OrderCounts,
   type OrderLogEvent,
 } from '@bazaar/contract'
+import { isAwaitingReturn } from '@bazaar/contract/rules/sent-items'
 import { BitPackedColumn } from '../../util/columns.ts'
 
-const flagNames = ['held', 'toShip', 'onHold', 'unpaid', 'owed', 'refunded', 'abandoned', 'awaitingPickup'] as const
+const flagNames = [
+  'held',
+  'toShip',
+  'onHold',
+  'unpaid',
+  'owed',
+  'refunded',
+  'abandoned',
+  'awaitingPickup',
+  'awaitingReturn',
+] as const
 
 /** A list that an order can be in. `held` is the state, whereas `unpaid` leaves out the online store's open carts. */
 export type OrderFlag = (typeof flagNames)[number]
@@ -54,6 +65,7 @@ export class OrderFlags {
     columns.refunded.set(row, (refunded ?? 0) > 0 || (payment?.pendingRefunds ?? 0) > 0)
     columns.abandoned.set(row, isAbandoned)
     columns.awaitingPickup.set(row, isAwaitingPickup(order))
+    columns.awaitingReturn.set(row, entry.replaces !== undefined && isAwaitingReturn(entry))
   }
 
   has(flag: OrderFlag, row: number): boolean {
