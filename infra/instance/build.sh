@@ -73,13 +73,18 @@ needs_compiler() {
 build() {
   [[ -e $build_dir/.complete ]] && return
   cd "$build_dir"
-  timeout "$build_timeout" "$node" .pnpm/bin/pnpm.cjs install --frozen-lockfile --no-optional \
+  limit_build_time "$node" .pnpm/bin/pnpm.cjs install --frozen-lockfile --no-optional \
     --filter '!@bazaar/infra' --filter '!@bazaar/test' --ignore-scripts --reporter append-only
-  ! needs_compiler || timeout "$build_timeout" .typescript-linux-x64/lib/tsc -b --builders 1 --singleThreaded
-  ESBUILD_BINARY_PATH=$build_dir/.linux-x64/bin/esbuild timeout "$build_timeout" "$node" bin/bundle.js
+  ! needs_compiler || limit_build_time .typescript-linux-x64/lib/tsc -b --builders 1 --singleThreaded
+  ESBUILD_BINARY_PATH=$build_dir/.linux-x64/bin/esbuild limit_build_time "$node" bin/bundle.js
   # After a power failure, the marker must not exist without the complete build.
   sync -f .
   touch .complete
+}
+
+# limit_build_time COMMAND...: without --verbose, a command that takes too long would fail without a message.
+limit_build_time() {
+  timeout --verbose "$build_timeout" "$@"
 }
 
 # Deletes old builds, and the tools and packages that only they used. The previous build stays, for a fast rollback.

@@ -207,6 +207,42 @@ t.test(
   },
 )
 
+t.test("a shop that doesn't get ready prints each error in the journal once, without its stack trace", async t => {
+  const { home, bash } = setUpInstaller()
+  const crash = (name: string, ...output: string[]) => [
+    `Started bazaar-${name}.service - Bazaar: ${name}.`,
+    `{"level":30,"time":"2027-01-02T03:04:05.678Z","name":"${name}","msg":"starting Bazaar"}`,
+    ...output,
+    `bazaar-${name}.service: Main process exited, code=exited, status=1/FAILURE`,
+    `bazaar-${name}.service: Failed with result 'exit-code'.`,
+    `bazaar-${name}.service: Scheduled restart job, restart counter is at 40.`,
+    `Stopped bazaar-${name}.service - Bazaar: ${name}.`,
+  ]
+  const thrown = [
+    '  throw error',
+    '  ^',
+    '',
+    'Error: oops',
+    '    at bundle.js:1:2 {',
+    '  errno: -2',
+    '}',
+    'Node.js v24',
+  ]
+  const err = { message: 'broken', stack: 'Error: "broken"\n    at main.ts:1:2', code: 'EIO' }
+  const logged = JSON.stringify({ level: 60, time: '2027-01-02T03:04:05.678Z', err })
+  const replicas = ['order-1', 'order-2', 'order-3', 'order-1', 'order-2'].flatMap(name => crash(name, ...thrown))
+  writeFileSync(join(home, 'journal'), `${[...crash('catalog-1', logged), ...replicas].join('\n')}\n`)
+
+  const result = bash('PORT=80', 'bazaar() { false; }', `journalctl() { cat ${home}/journal; }`, 'opening')
+  t.equal(result.status, 1)
+  t.strictSame(result.stdout.trim().split('\n'), [
+    '{"level":60,"err":{"message":"broken","code":"EIO"}}',
+    'bazaar-catalog-1.service: Main process exited, code=exited, status=1/FAILURE',
+    'Error: oops',
+    'bazaar-order-2.service: Main process exited, code=exited, status=1/FAILURE',
+  ])
+})
+
 const missingDiskTools = ['mkfs.ext4', 'blkid', 'e2fsck'].filter(
   program => spawnSync(program, ['-V']).error !== undefined,
 )

@@ -110,6 +110,14 @@ t.test('the first failing step is reported with the end of the log, which may st
   assertShape(t, await instance.boot(commit), { status: 1, signal: expected })
 })
 
+t.test("the reason has neither the output of earlier steps nor pnpm's progress", async t => {
+  const instance = await createInstance(t)
+  const build = `build() { echo 'Progress: resolved 1'; echo 'ERR_PNPM_FETCH_404'; echo 'Progress: resolved 2'; false; }`
+  const commit = instance.commit(`toolchain() { echo downloaded; }\n${build}`)
+
+  t.hasStrict((await instance.boot(commit)).signal, { Reason: 'step build failed: ERR_PNPM_FETCH_404' })
+})
+
 t.test('a shutdown partway through sends no signal, and the next boot continues', async t => {
   const instance = await createInstance(t)
   // Above a step are the installer, the subshell that runs it, and the shell that would send the signal.
