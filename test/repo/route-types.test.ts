@@ -16,6 +16,10 @@ t.test("the compiler rejects a route or a client's call that disagrees with the 
   t.equal(await checkFixture('route-types-node.ts', '--lib es2024 --types node'), '')
 })
 
+t.test("the compiler rejects a service's route, or a call to one, that disagrees with the service's map", async t => {
+  t.equal(await checkFixture('route-types-services.ts', '--lib es2024 --types node'), '')
+})
+
 t.test("the compiler rejects a page's call that disagrees with the route map", async t => {
   t.equal(await checkFixture('route-types-page.ts', '--lib es2024,dom,dom.iterable'), '')
 })

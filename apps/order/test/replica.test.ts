@@ -3,9 +3,11 @@ import { BazaarError, type Command, minClockJumpMs, remoteLeaderName } from '@ba
 import t, { type Test } from 'tap'
 import { ManualClock } from '../../../packages/contract/test/manual-clock.ts'
 import { assertShape } from '../../../test/support/assert-shape.ts'
+import { listUnservedRoutes } from '../../../test/support/service-routes.ts'
 import { buildOrderApp } from '../src/app.ts'
 import { trackAnnouncedFormat } from '../src/log/announced-format.ts'
 import { maxLogSubscribers } from '../src/log/log-feed.ts'
+import { registerBodyRoutes, registerRecordRoutes } from '../src/records/routes.ts'
 import { buildReplica, leaderConfirmationTimeoutMs } from '../src/replica.ts'
 import { firstTerm, MemoryLog } from './fixtures/memory-log.ts'
 
@@ -67,6 +69,13 @@ function serve(t: Test, replica: Parameters<typeof buildOrderApp>[1], bodies = {
   t.teardown(() => app.close())
   return app
 }
+
+t.test('the replica has every route of its route map', async t => {
+  const app = serve(t, await createBusyLeader(t))
+  registerRecordRoutes(app, { reader: { wakeWaiters() {} } } as never)
+  registerBodyRoutes(app, {} as never)
+  t.strictSame(listUnservedRoutes(app, 'ReplicaRoutes'), [], 'if not, register it in apps/order/src/app.ts')
+})
 
 t.test("the status has the replica's role, progress, and totals", async t => {
   const replica = await createBusyLeader(t)

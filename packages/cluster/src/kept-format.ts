@@ -1,8 +1,8 @@
 import { newestFormat } from '@bazaar/client'
-import { type AssumedFormats, pollUntil, type ReplicaStatus, sleep, systemClock } from '@bazaar/contract'
+import { pollUntil, sleep, systemClock } from '@bazaar/contract'
 import { socketPath } from '@bazaar/data-directory'
 import { ClusterError } from './errors.ts'
-import { fetchLogFormat, type SupervisorStatus, sendProcessRequest } from './status.ts'
+import { askReplica, fetchLogFormat, type SupervisorStatus } from './status.ts'
 import { getServiceName } from './topology.ts'
 
 /** How long the replicas may take to learn that a node keeps the log format. */
@@ -24,8 +24,6 @@ export async function fetchKeptFormat(
 ): Promise<number> {
   const replicas = status.processes.filter(({ name }) => getServiceName(name) === 'order')
   const localNames = replicas.filter(({ machine }) => machine === status.machine).map(({ name }) => name)
-  const ask = (name: string, path: string) =>
-    sendProcessRequest(socketPath(status.data, name), path, { timeoutMs: requestTimeoutMs }).catch(() => null)
 
   const waitForReplicas = async (isReady: (name: string) => Promise<boolean>): Promise<void> => {
     let waiting = replicas.map(({ name }) => name)
@@ -45,7 +43,7 @@ export async function fetchKeptFormat(
 
   let hasOlderRelease = false
   await waitForReplicas(async name => {
-    const response = await ask(name, '/formats')
+    const response = await askReplica(socketPath(status.data, name), '/formats', requestTimeoutMs)
     if (response?.status === 404) {
       hasOlderRelease = true
       return true
@@ -54,7 +52,7 @@ export async function fetchKeptFormat(
     // A local replica sees the file by itself, and one that can't start mustn't prevent the rollback that repairs it.
     if (response?.status !== 200) return localNames.includes(name) || maxFormat >= newestFormat
 
-    const assumed = response.body as AssumedFormats
+    const assumed = response.body
     const isLimited = [name, ...localNames].some(replica => (assumed[replica] ?? Number.POSITIVE_INFINITY) <= maxFormat)
     return isLimited || (await fetchLogFormat(status)) > maxFormat
   })
@@ -63,7 +61,7 @@ export async function fetchKeptFormat(
   // The leader may have accepted a new format just before it heard. The format shows only once that entry is applied.
   const lastIndexes = new Map<string, number>()
   await waitForReplicas(async name => {
-    const replica = (await ask(name, '/status'))?.body as ReplicaStatus | undefined
+    const replica = (await askReplica(socketPath(status.data, name), '/status', requestTimeoutMs))?.body
     if (replica?.role !== 'leader' || replica.diskFull) return true
 
     if (!lastIndexes.has(name)) lastIndexes.set(name, replica.lastIndex)

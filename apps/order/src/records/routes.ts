@@ -5,9 +5,10 @@ import {
   maxRecordWriteBytes,
   RecordBodyQuery,
   RecordUpdatesQuery,
+  type ReplicaRoutes,
   SaltedBodyQuery,
 } from '@bazaar/contract'
-import type { Service } from '@bazaar/service'
+import type { TypedApp } from '@bazaar/service'
 import Type from 'typebox'
 import type { ReplicatedLog } from '../log/replicated-log.ts'
 import type { FileBodyStore } from './file-body-store.ts'
@@ -25,13 +26,14 @@ export interface RecordRoutesDeps {
 }
 
 /** The routes for frontends and commands. They share the replica's socket, which other servers can already reach. */
-export function registerRecordRoutes(app: Service, { log, reader, writer }: RecordRoutesDeps): void {
+export function registerRecordRoutes(app: TypedApp<ReplicaRoutes>, { log, reader, writer }: RecordRoutesDeps): void {
   app.addContentTypeParser('application/octet-stream', { parseAs: 'buffer', bodyLimit }, (_request, body, done) =>
     done(null, body),
   )
   app.addHook('preClose', async () => reader.wakeWaiters())
 
-  app.post<{ Body: Buffer }>('/records', { bodyLimit }, async ({ body }) => {
+  app.post('/records', { bodyLimit }, async request => {
+    const body = request.body as Buffer
     const { key, writes } = decodeRecordWrites(body, (offset, length) => body.subarray(offset, offset + length))
     return { version: await writer.write(key, writes) }
   })
@@ -56,7 +58,7 @@ export function registerRecordRoutes(app: Service, { log, reader, writer }: Reco
 }
 
 /** The routes through which replicas exchange bodies. Register them after the record routes. */
-export function registerBodyRoutes(app: Service, bodies: FileBodyStore): void {
+export function registerBodyRoutes(app: TypedApp<ReplicaRoutes>, bodies: FileBodyStore): void {
   app.put('/bodies/:id', { schema: { params: BodyParams }, bodyLimit }, async ({ params, body }, reply) => {
     await bodies.storeLocalCopy(params.id, body as Buffer)
     return reply.code(204).send()

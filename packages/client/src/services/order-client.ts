@@ -5,15 +5,16 @@ import type {
   DiskStatus,
   OrderQuery,
   OrderQueryResult,
+  ReplicaRoutes,
   ReplicaStatus,
   VoteRecord,
 } from '@bazaar/contract'
 import { commandEndpoint, formatQuery, queryEndpoint, ReplicaLogQuery, ReplicaStatusQuery } from '@bazaar/contract'
 import type { RequestOptions } from '../transport/request-options.ts'
-import { Requester } from '../transport/requester.ts'
 import type { StatusOptions } from '../transport/slow-peers.ts'
 import { CallChannel } from './call-channel.ts'
 import { RecordsClient } from './records-client.ts'
+import { createServiceRequester, type ServiceRequester } from './service-requester.ts'
 
 /** A client for each order replica, by name. `Methods` lists only what the caller needs, to keep mocks small. */
 export type ReplicaClients<Methods extends keyof OrderClient> = ReadonlyMap<string, Pick<OrderClient, Methods>>
@@ -35,13 +36,13 @@ interface LogOptions {
  */
 export class OrderClient {
   readonly records: RecordsClient
-  readonly #requester: Requester
+  readonly #requester: ServiceRequester<ReplicaRoutes>
   readonly #commands: CallChannel<readonly Command[], CommandResult[]>
   readonly #queries: CallChannel<OrderQuery, unknown>
 
   constructor(socket: string) {
     this.records = new RecordsClient(socket)
-    this.#requester = new Requester(socket)
+    this.#requester = createServiceRequester(socket)
     this.#commands = new CallChannel(this.#requester, commandEndpoint)
     this.#queries = new CallChannel(this.#requester, queryEndpoint)
   }
@@ -79,7 +80,7 @@ export class OrderClient {
   }
 
   /** `GET /votes`: how the replica voted in recent elections. Empty with PostgreSQL, where replicas don't vote. */
-  votes(options?: RequestOptions): Promise<VoteRecord[]> {
+  votes(options?: RequestOptions): Promise<readonly VoteRecord[]> {
     return this.#requester.get('/votes', options)
   }
 

@@ -6,9 +6,10 @@ import {
   type RecordUpdates,
   RecordUpdatesQuery,
   type RecordWrite,
+  type ReplicaRoutes,
   SaltedBodyQuery,
 } from '@bazaar/contract'
-import { Requester } from '../transport/requester.ts'
+import { createServiceRequester, type ServiceRequester } from './service-requester.ts'
 
 /** How long a replica may take to send or store one body. */
 const bodyTimeoutMs = 3000
@@ -32,13 +33,13 @@ export interface RecordUpdatesOptions {
 
 /** Reads and writes records on one order replica. Throws a BazaarError or ConnectionError if a request fails. */
 export class RecordsClient {
-  readonly #requester: Requester
+  readonly #requester: ServiceRequester<ReplicaRoutes>
   /** Has its own connections, so that an update never waits behind images. */
-  readonly #updateRequester: Requester
+  readonly #updateRequester: ServiceRequester<ReplicaRoutes>
 
   constructor(socket: string) {
-    this.#requester = new Requester(socket, maxConnections)
-    this.#updateRequester = new Requester(socket)
+    this.#requester = createServiceRequester(socket, maxConnections)
+    this.#updateRequester = createServiceRequester(socket)
   }
 
   /** Returns the records that changed after this log index; with 0, all records. */
@@ -51,8 +52,8 @@ export class RecordsClient {
   async write(key: string, writes: readonly RecordWrite[], minTimeoutMs = 0): Promise<number> {
     const timeoutMs = Math.max(writeTimeoutMs, minTimeoutMs)
     const request = encodeRecordWrites(key, writes)
-    const { bytes } = await this.#requester.bytes('POST', '/records', request, { timeoutMs })
-    return JSON.parse(bytes.toString()).version
+    const { body } = await this.#requester.call('POST', '/records', request, { timeoutMs })
+    return body.version
   }
 
   /** Returns null if the record has no body. */

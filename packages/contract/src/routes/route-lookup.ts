@@ -1,12 +1,15 @@
 /** Finds a route's types from a method and a path as a caller writes it, such as `/orders/${number}?limit=1`. */
+import type { FormattedQuery } from '../log/service-queries.ts'
 import type { Routes } from './route-map.ts'
 
 export type HttpMethod = 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE'
 
 /** The paths of a method's routes as the server declares them, such as `/orders/:number`. */
-export type RoutePattern<Method extends HttpMethod, Key = keyof Routes> = Key extends `${Method} ${infer Pattern}`
-  ? Pattern
-  : never
+export type RoutePattern<
+  Method extends HttpMethod,
+  RouteMap = Routes,
+  Key = keyof RouteMap,
+> = Key extends `${Method} ${infer Pattern}` ? Pattern : never
 
 /** A path whose literal type was lost, for example in storage. Its body and its response are `unknown`. */
 export type UncheckedPath = string & { readonly isUnchecked: true }
@@ -19,11 +22,23 @@ export type ApiPath<Method extends HttpMethod, Path extends string> = [PathProbl
   ? Path
   : NoInfer<PathProblem<Method, Path>>
 
+/** Like `ApiPath`, for a route of the catalog or a replica. Its query string has to come from `formatQuery`. */
+export type ServicePath<Method extends HttpMethod, Path extends string, RouteMap> = [
+  ServicePathProblem<Method, Path, RouteMap>,
+] extends [never]
+  ? Path
+  : NoInfer<ServicePathProblem<Method, Path, RouteMap>>
+
 export type RouteQuery<Method extends HttpMethod, Path extends string> = Part<FindRoute<Method, Path>, 'query'>
 
-export type RouteBody<Method extends HttpMethod, Path extends string> = Sendable<Part<FindRoute<Method, Path>, 'body'>>
+export type RouteBody<Method extends HttpMethod, Path extends string, RouteMap = Routes> = Sendable<
+  Part<FindRoute<Method, Path, RouteMap>, 'body'>
+>
 
-export type RouteResponse<Method extends HttpMethod, Path extends string> = Part<FindRoute<Method, Path>, 'response'>
+export type RouteResponse<Method extends HttpMethod, Path extends string, RouteMap = Routes> = Part<
+  FindRoute<Method, Path, RouteMap>,
+  'response'
+>
 
 /** The `data` member of a route's response. */
 export type RouteData<Method extends HttpMethod, Path extends string> = Part<RouteResponse<Method, Path>, 'data'>
@@ -37,15 +52,15 @@ type Sendable<Value> = Value extends Uint8Array
     ? { readonly [Name in keyof Value]: Sendable<Value[Name]> }
     : Value
 
-type FindRoute<Method extends HttpMethod, Path extends string> = Path extends UncheckedPath
+type FindRoute<Method extends HttpMethod, Path extends string, RouteMap = Routes> = Path extends UncheckedPath
   ? { body: unknown; response: unknown }
-  : Routes[MatchingKey<Method, Split<Before<Path, '?'>, '/'>>]
+  : RouteMap[MatchingKey<Method, Split<Before<Path, '?'>, '/'>, keyof RouteMap>]
 
-type MatchingKey<
-  Method extends HttpMethod,
-  Segments,
-  Key extends keyof Routes = keyof Routes,
-> = Key extends `${Method} ${infer Pattern}` ? (Segments extends PatternSegments<Pattern> ? Key : never) : never
+type MatchingKey<Method extends HttpMethod, Segments, Key> = Key extends `${Method} ${infer Pattern}`
+  ? Segments extends PatternSegments<Pattern>
+    ? Key
+    : never
+  : never
 
 type PatternSegments<Pattern extends string> = Pattern extends `${infer First}/${infer Rest}`
   ? [SegmentValue<First>, ...PatternSegments<Rest>]
@@ -61,6 +76,18 @@ type PathProblem<Method extends HttpMethod, Path extends string> = Method extend
       : QueryProblem<QueryNames<Path>, RouteQuery<Method, Path>>
     : never
   : never
+
+type ServicePathProblem<Method extends HttpMethod, Path extends string, RouteMap> = Method extends unknown
+  ? Path extends unknown
+    ? [FindRoute<Method, Path, RouteMap>] extends [never]
+      ? `the route map has no ${Method} ${Before<Path, '?'>}`
+      : Path extends `${Before<Path, '?'>}${QueryText<Part<FindRoute<Method, Path, RouteMap>, 'query'>>}`
+        ? never
+        : `the route map has another query for ${Method} ${Before<Path, '?'>}`
+    : never
+  : never
+
+type QueryText<Query> = Query extends undefined ? '' : FormattedQuery<Query>
 
 type QueryNames<Path extends string> = Path extends `${string}?${infer Query}` ? LiteralNames<Query> : never
 
