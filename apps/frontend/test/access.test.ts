@@ -30,6 +30,7 @@ const permissionsTable = `
   GET    /page/shop                     - ? x o s r a
   GET    /page/cluster                  -     o s r a
   GET    /page/votes                    -     o s r a
+  GET    /page/orders                         o     a
   GET    /page/orders/1/history               o     a
   GET    /page/changes                        o s r a
   GET    /page/order-counts                   o     a

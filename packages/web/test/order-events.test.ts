@@ -56,7 +56,7 @@ t.test('an order to ship is read again when the order that it replaces changes',
 
 t.test('a replaced order is loaded with its replacement, unless it has been archived', async t => {
   const orders = [replacement(8, 1), replacement(9, 2)]
-  mockApi(lastPage(...orders), { data: createOrder({ number: 1 }) }, createFailure('ORDER_NOT_FOUND', {}, 404))
+  mockApi(lastPage(...orders), { data: [createOrder({ number: 1 })] })
   await loadOrdersToShip()
   t.strictSame(
     orders.map(order => getCachedOriginal(order)?.number),

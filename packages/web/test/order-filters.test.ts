@@ -20,9 +20,10 @@ const orders = [
 const select = (query: object) => toNumbers(orders.filter(createQueryMatcher({ ...allOrders, ...query })))
 
 async function listRequests(query: object, before = newestCursor): Promise<string[]> {
-  const paths = mockRoutes({ '/orders?': lastPage(), '/orders/': createFailure('ORDER_NOT_FOUND', {}, 404) })
+  const notFound = createFailure('ORDER_NOT_FOUND', {}, 404)
+  const paths = mockRoutes({ '/orders?': lastPage(), '/page/orders?': { data: [] }, '/orders/': notFound })
   await fetchOrderPage({ ...allOrders, showsAbandoned: true, ...query }, before, 50)
-  return paths.map(path => path.replace(`&before=${before}&limit=50`, '').replace('/orders?', ''))
+  return paths.map(path => path.replace(`&before=${before}&limit=50`, '').replace(/^\/orders\?/, ''))
 }
 
 t.beforeEach(() => {
@@ -34,7 +35,7 @@ t.test('each tab asks for its own orders, and picks them from the loaded ones', 
   for (const [tab, numbers, requests] of [
     ['unfulfilled', [1], ['packed=false']],
     ['unpaid', [4], ['state=held']],
-    ['attention', [2, 5], ['/orders/2', 'owed=true']],
+    ['attention', [2, 5], ['/page/orders?numbers=2', 'owed=true']],
     ['fulfilled', [2, 3], ['state=placed']],
     ['refunded', [2, 3], ['refunded=true']],
     ['canceled', [5, 6], ['state=cancelled', 'state=expired']],

@@ -84,16 +84,16 @@ t.test('an empty list shows its first order at once', async t => {
 t.test('after a lost connection, the rows and the counts catch up, and no row moves', async t => {
   const { routes, paths, reconnect } = await openList(t, lastPage(order(6), order(5)))
   routes[listPath] = lastPage(order(7), order(6, { note: 'Gift' }))
-  routes['/orders/5'] = { data: order(5, shipped) }
+  routes['/page/orders?numbers=5'] = { data: [order(5, shipped)] }
   routes['/page/order-counts'] = { data: { toShip: 2 } }
   await reconnect()
 
   t.strictSame([readList(), orderCounts.value], [{ listed: [6, 5], waiting: [7] }, { toShip: 2 }])
   t.strictSame([cachedOrders.value.get(6).note, cachedOrders.value.get(5).packed], ['Gift', true])
-  t.strictSame(paths.filter(path => path.startsWith('/orders')).slice(-3), [
+  t.strictSame(paths.filter(path => path.includes('/orders?')).slice(-3), [
     `${listPath}&abandoned=false&before=${newestCursor}&limit=52`,
     '/orders?owed=true&limit=1000',
-    '/orders/5',
+    '/page/orders?numbers=5',
   ])
 })
 

@@ -19,14 +19,20 @@ async function passTime(ms: number) {
 const createOrder = (number: number, details: object = {}) =>
   ({ number, state: 'placed', packed: false, lines: [{ name: 'MUG', quantity: 1, returned: 0 }], ...details }) as never
 
-/** Opens the admin with an empty cache. `orders` is what the shop returns for a range of order numbers. */
+/** Opens the admin with an empty cache. `orders` is what the shop returns for a lookup by number. */
 function openShop(orders: { number: number }[] = []) {
-  const shop = { index: 1000, events: [] as object[], buyerPages: [] as number[], listLoads: 0, ranges: [] as string[] }
+  const shop = {
+    index: 1000,
+    events: [] as object[],
+    buyerPages: [] as number[],
+    listLoads: 0,
+    lookups: [] as number[][],
+  }
   const stream = new TransformStream()
 
   globalThis.fetch = async url => {
-    const { pathname, search, searchParams } = new URL(String(url), location.href)
-    const [after, limit] = [Number(searchParams.get('after')), Number(searchParams.get('limit'))]
+    const { pathname, searchParams } = new URL(String(url), location.href)
+    const limit = Number(searchParams.get('limit'))
     if (pathname === '/north/events') return new Response(stream.readable)
     if (pathname === '/north/events/orders') return Response.json({ data: shop.events.splice(0, limit), next: 1 })
     if (pathname === '/north/page/changes') {
@@ -34,10 +40,11 @@ function openShop(orders: { number: number }[] = []) {
     }
 
     if (searchParams.has('packed')) shop.listLoads++
-    if (pathname !== '/north/orders' || !searchParams.has('after')) return Response.json({ data: [], next: null })
+    if (pathname !== '/north/page/orders') return Response.json({ data: [], next: null })
 
-    shop.ranges.push(search)
-    return Response.json({ data: orders.filter(({ number }) => number > after).slice(0, limit), next: null })
+    const numbers = searchParams.get('numbers').split(',').map(Number)
+    shop.lookups.push(numbers)
+    return Response.json({ data: orders.filter(({ number }) => numbers.includes(number)) })
   }
 
   cachedOrders.value = new Map()
@@ -45,8 +52,8 @@ function openShop(orders: { number: number }[] = []) {
   return { shop, stream }
 }
 
-/** Subscribes to the event stream, which announces the orders in one batch. Returns the ranges that are then read. */
-async function announceOrders(t: Test, numbers: number[], details: object = {}): Promise<string[]> {
+/** Subscribes to the event stream, which announces the orders in one batch. Returns the numbers that are then read. */
+async function announceOrders(t: Test, numbers: number[], details: object = {}): Promise<number[][]> {
   const paid = { payment: { status: 'paid' } }
   const { shop, stream } = openShop(numbers.map(number => createOrder(number, { ...paid, ...details })))
   const intervals = t.capture(globalThis, 'setInterval')
@@ -59,7 +66,7 @@ async function announceOrders(t: Test, numbers: number[], details: object = {}):
   const [flushEvents] = intervals()[0].args
   flushEvents()
   await passTime(7000)
-  return shop.ranges
+  return shop.lookups
 }
 
 t.test('in a rush, the whole list is loaded at most four times a minute', async t => {
@@ -129,21 +136,20 @@ t.test("a replacement gets its original's corrected buyer, although that is on a
   t.equal(cachedOrders.value.get(200)?.buyer?.name, 'Anna')
 })
 
-t.test('the buyers of new orders are fetched for 200 order numbers at a time, the oldest first', async t => {
-  const ranges = await announceOrders(t, [201, 200, 1], { buyer: { name: 'Ana' } })
+const upTo250 = Array.from({ length: 250 }, (_, index) => index + 1)
 
-  t.strictSame(ranges, ['?after=0&limit=200', '?after=200&limit=1'])
+t.test('the buyers of new orders are fetched for 250 orders at a time, the oldest first', async t => {
+  const lookups = await announceOrders(t, [9000, ...upTo250], { buyer: { name: 'Ana' } })
+
+  t.strictSame(lookups, [upTo250, [9000]])
   t.strictSame(
     ordersToShip.value.map(({ buyer }) => buyer?.name),
-    ['Ana', 'Ana', 'Ana'],
+    Array(251).fill('Ana'),
   )
 })
 
 t.test("a buyer who never arrives is asked for four times, and then it's the next orders' turn", async t => {
-  t.strictSame(await announceOrders(t, [1, 201]), [
-    ...Array(4).fill('?after=0&limit=1'),
-    ...Array(4).fill('?after=200&limit=1'),
-  ])
+  t.strictSame(await announceOrders(t, [...upTo250, 9000]), [...Array(4).fill(upTo250), ...Array(4).fill([9000])])
 })
 
 t.test('a restore reloads the page once, and a server that is still reading its log does not', async t => {

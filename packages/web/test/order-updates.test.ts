@@ -81,9 +81,9 @@ t.test('an order that someone else has dealt with leaves its list at the next lo
   ] as const) {
     const orders = [9, 8, 7].map(number => createOrder({ number, ...details }))
     cachedOrders.value = new Map(orders.map(order => [order.number, order]))
-    const { requests } = mockApi(lastPage(orders[1], orders[0]), changed())
+    const { requests } = mockApi(lastPage(orders[1], orders[0]), { data: [changed().data] })
     await load()
-    t.strictSame([toNumbers(list.value), requests.slice(1)], [[8, 9], [['GET /orders/7']]])
+    t.strictSame([toNumbers(list.value), requests.slice(1)], [[8, 9], [['GET /page/orders?numbers=7']]])
   }
 })
 

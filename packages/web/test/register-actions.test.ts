@@ -146,7 +146,7 @@ t.test('a reservation that someone else has changed is read again', async t => {
     [7, order => payReservation(order, 'cash')],
   ] as const) {
     const order = await reserve(number)
-    mockApi(createFailure('CHANGED', {}, 412), { data: { ...order, state: 'cancelled', version: '"2"' } })
+    mockApi(createFailure('CHANGED', {}, 412), { data: [{ ...order, state: 'cancelled', version: '"2"' }] })
     await act(order)
     await flushPromises()
     t.equal(cachedOrders.value.get(number).state, 'cancelled')
@@ -156,9 +156,9 @@ t.test('a reservation that someone else has changed is read again', async t => {
 t.test('an expired reservation stays listed until it is dismissed, and a paid one is no longer read', async t => {
   const [paid, expired, held] = [await reserve(5), await reserve(6), await reserve(7)]
   cacheOrders([{ ...paid, state: 'placed' }])
-  const { requests } = mockApi({ data: held }, { data: { ...expired, state: 'expired' } })
+  const { requests } = mockApi({ data: [held, { ...expired, state: 'expired' }] })
   await loadReservations()
-  t.strictSame(requests.flat(), ['GET /orders/7', 'GET /orders/6'])
+  t.strictSame(requests.flat(), ['GET /page/orders?numbers=7,6'])
   t.strictSame(listReservations(), [7, 6])
 
   dismissReservation(expired)

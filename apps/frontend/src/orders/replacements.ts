@@ -9,6 +9,7 @@ import {
 } from '@bazaar/contract'
 import { hasItemsToShip, isSaleIntact } from '@bazaar/contract/rules/order-status'
 import { getReplacedNumber, getReplacementReference } from '@bazaar/contract/rules/replacements'
+import { findOrders } from './find-orders.ts'
 import type { OrderQueries } from './queries.ts'
 
 type Queries = Pick<OrderQueries, 'execute'>
@@ -35,13 +36,15 @@ export async function listOrdersOfBuyer(queries: Queries, original: LoggedOrder)
 
 /** Marks the waiting replacements whose sale is no longer intact. An archived original holds up nothing. */
 export async function addHolds(queries: Queries, orders: readonly OrderDetails[]): Promise<OrderWithBuyer[]> {
-  const marked: OrderWithBuyer[] = []
-  for (const order of orders) {
-    const number = hasItemsToShip(order) ? getReplacedNumber(order) : null
-    const original = number === null ? null : await findOrder(queries, number)
-    marked.push(original === null || isSaleIntact(original) ? order : { ...order, isReplacementOnHold: true })
-  }
-  return marked
+  const getOriginalIfWaiting = (order: OrderDetails) => (hasItemsToShip(order) ? getReplacedNumber(order) : null)
+  const originalNumbers = orders.flatMap(order => getOriginalIfWaiting(order) ?? [])
+  const originals = await findOrders(queries, originalNumbers)
+  const broken = originals.filter(order => !isSaleIntact({ ...order, payment: getOrderPayment(order) }))
+  const brokenNumbers = new Set<number | null>(broken.map(({ number }) => number))
+
+  return orders.map(order =>
+    brokenNumbers.has(getOriginalIfWaiting(order)) ? { ...order, isReplacementOnHold: true } : order,
+  )
 }
 
 /** Reads an order with its payment, even if an older release has stored that in `data`. */

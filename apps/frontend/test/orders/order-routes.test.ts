@@ -544,3 +544,18 @@ tap.test('a poll gets a body only if it differs from the one that the client has
   await owner.post('/tokens', { name: 'packer', may: ['orders'] })
   assertShape(t, (await poll(etag)).json(), { data: [{ name: 'packer' }] })
 })
+
+tap.test('the admin looks up many orders with one request, and gets them as from the list', async t => {
+  const { owner } = await setUpShop(t)
+  for (const quantity of [1, 2, 3]) await owner.post('/orders', { lines: [{ name: 'Tux', quantity }] })
+  const [first, , third] = (await owner.get('/orders')).json().data
+
+  t.strictSame((await owner.get('/page/orders?numbers=3,99,1,3')).json(), { data: [third, first] })
+  t.strictSame((await owner.get(`/page/orders?numbers=${Array(250).fill(1)}`)).json(), { data: [first] })
+
+  for (const numbers of ['', '0', '1,', '1.5', '1&numbers=2', '9'.repeat(16), Array(251).fill(1)]) {
+    const { error } = (await owner.get(`/page/orders?numbers=${numbers}`)).json()
+    t.equal(error.reason, 'INVALID')
+    t.match(error.message, 'up to 250 order numbers, separated by commas')
+  }
+})

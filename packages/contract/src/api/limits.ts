@@ -44,6 +44,9 @@ export const maxChangesPerPage = 1000
 
 export const maxOrdersPerPage = 1000
 
+/** How many orders the admin looks up by number with one request. Some proxies reject a query longer than 2 kB. */
+export const maxOrdersPerLookup = 250
+
 /** Pages of products aren't cached, so they must be small. */
 export const maxProductsPerPage = 1000
 

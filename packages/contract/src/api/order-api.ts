@@ -1,7 +1,7 @@
 import Type, { type Static } from 'typebox'
 import { Count, member, nullable, optional } from '../util/schema.ts'
 import { OrderWithBuyer } from './buyer.ts'
-import { maxOrdersPerPage, maxSearchLength } from './limits.ts'
+import { maxOrdersPerLookup, maxOrdersPerPage, maxSearchLength } from './limits.ts'
 import { OrderDetails } from './order.ts'
 import { exampleOrderEvent, exampleReservedOrder } from './order-examples.ts'
 import { OrderFilters } from './order-filters.ts'
@@ -42,6 +42,18 @@ export const OrdersQuery = Type.Object(
 )
 
 export type OrdersQuery = Static<typeof OrdersQuery>
+
+/** 15 digits are always a safe integer. */
+const orderNumberPattern = '[1-9][0-9]{0,14}'
+
+export const OrderLookupQuery = Type.Object({
+  numbers: Type.String({
+    pattern: `^${orderNumberPattern}(,${orderNumberPattern}){0,${maxOrdersPerLookup - 1}}$`,
+    expected: `up to ${maxOrdersPerLookup} order numbers, separated by commas`,
+  }),
+})
+
+export type OrderLookupQuery = Static<typeof OrderLookupQuery>
 
 export const OrderListPage = Type.Object({
   data: member(

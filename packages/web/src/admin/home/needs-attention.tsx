@@ -1,6 +1,7 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { apiGet, catchApiError, requestConcurrently } from '../../shared/api.ts'
+import { catchApiError } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
+import { fetchOrders } from '../orders/order-lookup.ts'
 import { Button } from '../ui/button.tsx'
 import { Icon } from '../ui/icon.tsx'
 import type { AttentionItem } from './attention-items.ts'
@@ -86,15 +87,12 @@ function useSteadyItems(): [readonly AttentionItem[], () => void] {
 function useBuyerNames(orderNumbers: readonly number[]): ReadonlyMap<number, string | undefined> {
   const [names, setNames] = useState<ReadonlyMap<number, string | undefined>>(new Map())
 
-  const loadName = (number: number) =>
-    catchApiError(async () => {
-      const { data } = await apiGet(`/orders/${number}`)
-      setNames(known => new Map(known).set(number, data.buyer?.name ?? undefined))
-    })
-
   useEffect(() => {
-    const unknown = new Set(orderNumbers.filter(number => !names.has(number)))
-    void requestConcurrently([...unknown], loadName)
+    void catchApiError(async () => {
+      const orders = await fetchOrders(orderNumbers.filter(number => !names.has(number)))
+      const loaded = orders.map(({ number, buyer }) => [number, buyer?.name ?? undefined] as const)
+      setNames(known => new Map([...known, ...loaded]))
+    })
   }, [orderNumbers.join()])
 
   return names

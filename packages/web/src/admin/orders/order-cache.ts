@@ -1,12 +1,13 @@
 import type { OrderWithBuyer } from '@bazaar/contract'
-import { maxOrdersPerPage } from '@bazaar/contract/api/limits'
+import { maxOrdersPerLookup, maxOrdersPerPage } from '@bazaar/contract/api/limits'
 import { hasItemsToShip, isAwaitingPickup } from '@bazaar/contract/rules/order-status'
 import { getReplacedNumber } from '@bazaar/contract/rules/replacements'
-import { computed, signal } from '@preact/signals'
-import { apiGet, apiGetAll, catchApiError, requestConcurrently, startPolling } from '../../shared/api.ts'
+import { computed, type ReadonlySignal, signal } from '@preact/signals'
+import { apiGet, apiGetAll, startPolling } from '../../shared/api.ts'
 import { subscribeToEvents } from '../../shared/event-stream.ts'
 import { buildHref, replaceRoute, route } from '../state/router.ts'
 import { getVersionNumber, isAdminOrder } from './order-helpers.ts'
+import { fetchOrders } from './order-lookup.ts'
 import { getOutstandingRefund } from './refund-plan.ts'
 
 /** Order events are applied in batches, because a busy shop changes a thousand orders per second. */
@@ -20,9 +21,6 @@ const buyerFetchIntervalMs = 700
 
 /** A buyer is saved a moment after their order, so it's fetched up to this many times. */
 const maxBuyerFetches = 4
-
-/** The most orders that one request for buyers covers. */
-const maxOrdersPerBuyerFetch = 200
 
 export const cachedOrders = signal<ReadonlyMap<number, OrderWithBuyer>>(new Map())
 
@@ -83,27 +81,33 @@ export function subscribeToOrders(
   }
 }
 
-const fetchAllOrders = (filter: string): Promise<OrderWithBuyer[]> =>
-  apiGetAll(`/orders?${filter}&limit=${maxOrdersPerPage}`)
-
+/** Also loads the originals of replacements, which only packing needs. */
 export async function loadOrdersToShip(): Promise<void> {
-  const orders = await fetchAllOrders('packed=false')
-  await refreshList(ordersToShip.peek(), orders)
-  await loadOriginals(orders)
+  await loadOrdersToShipWithoutOriginals()
+  await loadOriginals(ordersToShip.peek())
 }
 
-export async function loadOrdersAwaitingRefund(): Promise<void> {
-  const orders = await fetchAllOrders('owed=true')
-  await refreshList(ordersAwaitingRefund.peek(), orders)
-}
+export const loadOrdersToShipWithoutOriginals = (): Promise<void> => loadList('packed=false', ordersToShip)
 
-/** Caches the fresh version of an order list, and refetches the orders that dropped out to learn their new state. */
-async function refreshList(previous: readonly OrderWithBuyer[], fresh: readonly OrderWithBuyer[]): Promise<void> {
+export const loadOrdersAwaitingRefund = (): Promise<void> => loadList('owed=true', ordersAwaitingRefund)
+
+/** Caches the orders that match `filter`. Those that have left `list` are read again, to learn their new state. */
+export async function loadList(filter: string, list: ReadonlySignal<readonly OrderWithBuyer[]>): Promise<void> {
+  const fresh = await apiGetAll(`/orders?${filter}&limit=${maxOrdersPerPage}`)
   cacheFetchedOrders(fresh)
 
   const freshNumbers = new Set(fresh.map(({ number }) => number))
-  const dropped = previous.filter(({ number }) => !freshNumbers.has(number))
-  await requestConcurrently(dropped, ({ number }) => loadOrder(number))
+  await loadOrdersByNumber(list.peek().flatMap(({ number }) => (freshNumbers.has(number) ? [] : number)))
+}
+
+/** Afterward, the cache lacks exactly those of these orders that don't exist or are archived. */
+export async function loadOrdersByNumber(numbers: readonly number[]): Promise<void> {
+  const orders = await fetchOrders(numbers)
+  if (orders.length > 0) cacheFetchedOrders(orders)
+
+  const found = new Set(orders.map(({ number }) => number))
+  const gone = new Set(numbers.filter(number => !found.has(number) && cachedOrders.peek().has(number)))
+  if (gone.size > 0) cachedOrders.value = new Map([...cachedOrders.peek()].filter(([number]) => !gone.has(number)))
 }
 
 /** The result has another number if `number` is the original one of an order that was rebuilt after a restore. */
@@ -131,15 +135,9 @@ export function getCachedOriginal(order: OrderWithBuyer): OrderWithBuyer | undef
   return number === null ? undefined : cachedOrders.value.get(number)
 }
 
-async function loadOriginals(orders: readonly OrderWithBuyer[]): Promise<void> {
-  const numbers = new Set(orders.flatMap(order => getReplacedNumber(order) ?? []))
-  const uncached = [...numbers].filter(number => !cachedOrders.peek().has(number))
-
-  await requestConcurrently(uncached, async number => {
-    // The original may have been archived.
-    const error = await catchApiError(() => loadOrder(number))
-    if (error !== null && error.reason !== 'ORDER_NOT_FOUND') throw error
-  })
+function loadOriginals(orders: readonly OrderWithBuyer[]): Promise<void> {
+  const numbers = orders.flatMap(order => getReplacedNumber(order) ?? [])
+  return loadOrdersByNumber(numbers.filter(number => !cachedOrders.peek().has(number)))
 }
 
 /** Caches orders from an event or a write's response. These may lack the buyer and the note, so those are kept. */
@@ -214,16 +212,10 @@ function isBuyerMissing(number: number): boolean {
 }
 
 async function fetchMissingBuyers(): Promise<void> {
-  const numbers = [...buyerFetchCounts.keys()].sort((a, b) => a - b)
-  const [first] = numbers
-  if (first === undefined) return
+  const oldest = [...buyerFetchCounts.keys()].sort((a, b) => a - b).slice(0, maxOrdersPerLookup)
+  await loadOrdersByNumber(oldest)
 
-  const covered = numbers.filter(number => number < first + maxOrdersPerBuyerFetch)
-  const limit = Math.max(...covered) - first + 1
-  const { data } = await apiGet(`/orders?after=${first - 1}&limit=${limit}`)
-  cacheFetchedOrders(data.filter(({ number }) => buyerFetchCounts.has(number)))
-
-  for (const number of covered) {
+  for (const number of oldest) {
     const count = (buyerFetchCounts.get(number) ?? 0) + 1
     if (count < maxBuyerFetches && isBuyerMissing(number)) buyerFetchCounts.set(number, count)
     else buyerFetchCounts.delete(number)

@@ -3,13 +3,13 @@
 import type { OrderCounts, OrderWithBuyer } from '@bazaar/contract'
 import { maxOrdersPerPage } from '@bazaar/contract/api/limits'
 import { signal } from '@preact/signals'
-import { type ApiRequestError, catchApiError, delay, requestConcurrently, startPolling } from '../../shared/api.ts'
+import { type ApiRequestError, catchApiError, delay, startPolling } from '../../shared/api.ts'
 import {
   cachedOrders,
   cacheFetchedOrders,
   listedOrderNumbers,
-  loadOrder,
   loadOrdersAwaitingRefund,
+  loadOrdersByNumber,
   subscribeToOrders,
 } from './order-cache.ts'
 import { createQueryMatcher, fetchOrderPage, newestCursor, type OrderListFilter } from './order-query.ts'
@@ -128,7 +128,7 @@ async function refreshRows(): Promise<void> {
   // An order that no longer matches the query is still on screen, so it needs its new state too.
   const fetched = new Set(data.map(({ number }) => number))
   const dropped = listed.slice(0, maxOrdersPerPage - pageSize).filter(number => !fetched.has(number))
-  await requestConcurrently(dropped, loadOrder)
+  await loadOrdersByNumber(dropped)
 }
 
 function noteNewOrders(orders: readonly OrderWithBuyer[]): void {

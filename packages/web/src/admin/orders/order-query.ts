@@ -1,13 +1,14 @@
 /** Turns the tab, the filters, and the search text into requests, and merges their results into one list. */
 import type { OrderListPage, OrderWithBuyer } from '@bazaar/contract'
 import { hasItemsToShip, isAbandonedCart } from '@bazaar/contract/rules/order-status'
-import { apiGet, catchApiError, requestConcurrently } from '../../shared/api.ts'
+import { apiGet, catchApiError } from '../../shared/api.ts'
 import { dayMs } from '../../shared/clock.ts'
 import { alerts } from '../state/alerts.ts'
 import { toShopDate } from '../state/format.ts'
 import { today } from '../state/time-zone.ts'
 import { loadOrder } from './order-cache.ts'
 import { isKnownAs, isOnlineOrder, isRegisterOrder } from './order-helpers.ts'
+import { fetchOrders } from './order-lookup.ts'
 import { parseOrderSearch } from './order-search.ts'
 import { getOutstandingRefund } from './refund-plan.ts'
 
@@ -115,8 +116,13 @@ export async function fetchOrderPage(query: OrderListFilter, before: number, lim
 
   const alerted = text === '' && tab === 'attention' ? [...getAlertedOrderNumbers()] : []
   const numbers = search.number === null ? alerted : [search.number]
+  const fetchNamed = async (): Promise<OrderListPage> => {
+    if (!isFirstPage) return { data: [], next: null }
+    return { data: await (search.number === null ? fetchOrders(alerted) : findOrder(search.number)), next: null }
+  }
+
   const filters = text === '' ? tabs[tab].filters : search.filters
-  const pages = await Promise.all([fetchByNumbers(isFirstPage ? numbers : []), ...filters.map(fetchFiltered)])
+  const pages = await Promise.all([fetchNamed(), ...filters.map(fetchFiltered)])
 
   // The merged list is only complete down to the highest cursor. Older orders are left for the next page.
   const cursor = Math.max(0, ...pages.map(page => page.next ?? 0))
@@ -128,12 +134,11 @@ export async function fetchOrderPage(query: OrderListFilter, before: number, lim
   return { data: orders.sort((a, b) => b.number - a.number), next: cursor === 0 ? null : cursor }
 }
 
-async function fetchByNumbers(numbers: readonly number[]): Promise<OrderListPage> {
+/** Also finds an order by the number that it had before a restore. */
+async function findOrder(number: number): Promise<OrderWithBuyer[]> {
   const orders: OrderWithBuyer[] = []
-  await requestConcurrently(numbers, async number => {
-    const error = await catchApiError(async () => orders.push(await loadOrder(number)))
-    if (error !== null && error.reason !== 'ORDER_NOT_FOUND') throw error
-  })
+  const error = await catchApiError(async () => orders.push(await loadOrder(number)))
+  if (error !== null && error.reason !== 'ORDER_NOT_FOUND') throw error
 
-  return { data: orders, next: null }
+  return orders
 }

@@ -1,14 +1,14 @@
 /** Keeps the orders behind the badges and Home current on every screen, by loading only what has changed. */
 import type { OrderWithBuyer } from '@bazaar/contract'
 import { ordersPerBuyerPage } from '@bazaar/contract/log/buyer-page'
-import { ApiRequestError, apiGet, delay, requestConcurrently } from '../../shared/api.ts'
+import { ApiRequestError, apiGet, delay } from '../../shared/api.ts'
 import { reloadOnChange } from '../state/changes.ts'
 import {
   cachedOrders,
-  cacheFetchedOrders,
   cacheOrderEvents,
   loadOrdersAwaitingRefund,
-  loadOrdersToShip,
+  loadOrdersByNumber,
+  loadOrdersToShipWithoutOriginals,
 } from './order-cache.ts'
 
 const minSyncIntervalMs = 4000
@@ -39,7 +39,7 @@ export function syncOrders(): () => void {
 
 async function loadLists(): Promise<Cursor> {
   const [events, changes] = await Promise.all([apiGet('/events/orders'), apiGet('/page/changes')])
-  await Promise.all([loadOrdersToShip(), loadOrdersAwaitingRefund()])
+  await Promise.all([loadOrdersToShipWithoutOriginals(), loadOrdersAwaitingRefund()])
   return { position: events.next, index: changes.data.index }
 }
 
@@ -59,15 +59,9 @@ async function loadChanges({ position, index }: Cursor): Promise<Cursor | null> 
       [number, replaces?.order ?? number].some(other => changedPages.has(getBuyerPage(other))),
     )
     .map(({ number }) => number)
-  await requestConcurrently([...Map.groupBy([...withoutBuyers, ...onChangedPages], getBuyerPage).values()], loadBuyers)
+  await loadOrdersByNumber([...withoutBuyers, ...onChangedPages])
 
   return { position: events.next, index: changes.index }
 }
 
 const getBuyerPage = (number: number): number => Math.floor(number / ordersPerBuyerPage)
-
-async function loadBuyers(numbers: readonly number[]): Promise<void> {
-  const after = Math.min(...numbers) - 1
-  const { data } = await apiGet(`/orders?after=${after}&limit=${Math.max(...numbers) - after}`)
-  cacheFetchedOrders(data.filter(({ number }) => numbers.includes(number)))
-}

@@ -1,31 +1,21 @@
 /** The pickup orders that are ready and wait for their customers. */
 
 import type { OrderDetails } from '@bazaar/contract'
-import { maxOrdersPerPage } from '@bazaar/contract/api/limits'
 import { isAwaitingPickup } from '@bazaar/contract/rules/order-status'
 import { computed } from '@preact/signals'
-import { apiGetAll, requestConcurrently } from '../../shared/api.ts'
 import { dayMs, serverNow } from '../../shared/clock.ts'
 import { t } from '../../shared/i18n.ts'
 import { toShopDate } from '../state/format.ts'
 import { today } from '../state/time-zone.ts'
 import { showToast } from '../ui/toast-state.ts'
-import { cachedOrders, cacheFetchedOrders, cacheOrders, loadOrder } from './order-cache.ts'
+import { cachedOrders, cacheOrders, loadList } from './order-cache.ts'
 import { sendOrderUpdate, updateOrderIfUnchanged } from './order-updates.ts'
 
 export const readyPickups = computed(() =>
   [...cachedOrders.value.values()].filter(isAwaitingPickup).sort((a, b) => a.number - b.number),
 )
 
-export async function loadReadyPickups(): Promise<void> {
-  const orders = await apiGetAll(`/orders?awaitingPickup=true&limit=${maxOrdersPerPage}`)
-  cacheFetchedOrders(orders)
-
-  // An order that someone else has handed over has to be reread, or it would stay listed here.
-  const readyNumbers = new Set(orders.map(({ number }) => number))
-  const stale = readyPickups.peek().filter(({ number }) => !readyNumbers.has(number))
-  await requestConcurrently(stale, ({ number }) => loadOrder(number))
-}
+export const loadReadyPickups = (): Promise<void> => loadList('awaitingPickup=true', readyPickups)
 
 /** Says how long a ready order has waited. Returns null if the time when it became ready is unknown. */
 export function describePickupWait({ shippedAt }: OrderDetails): string | null {

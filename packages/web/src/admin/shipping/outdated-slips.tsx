@@ -1,10 +1,10 @@
 /** Remembers what the packing slips printed from this browser say, to tell when one is no longer right. */
 import type { OrderWithBuyer } from '@bazaar/contract'
 import { useEffect } from 'preact/hooks'
-import { catchApiError, requestConcurrently } from '../../shared/api.ts'
+import { catchApiError } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
 import { persistedSignal, safeLocalStorage } from '../../shared/storage.ts'
-import { cachedOrders, loadOrder } from '../orders/order-cache.ts'
+import { cachedOrders, loadOrdersByNumber } from '../orders/order-cache.ts'
 import { getUnreturnedLines } from '../orders/order-helpers.ts'
 import { Button } from '../ui/button.tsx'
 import { Notice } from '../ui/layout.tsx'
@@ -45,14 +45,13 @@ function isOutdated(order: OrderWithBuyer): boolean {
 
 /** Loads the printed orders that have left the list, since they may have been canceled instead of shipped. */
 async function forgetShippedOrders(): Promise<void> {
-  const finishedNumbers: number[] = []
-  await requestConcurrently([...printedContents.peek().keys()], async number => {
-    const error = cachedOrders.peek().has(number) ? null : await catchApiError(() => loadOrder(number))
-    const order = cachedOrders.peek().get(number)
-    if (order ? isShipped(order) : error?.status === 404) finishedNumbers.push(number)
-  })
+  const numbers = [...printedContents.peek().keys()]
+  const uncached = numbers.filter(number => !cachedOrders.peek().has(number))
+  const error = await catchApiError(() => loadOrdersByNumber(uncached))
 
-  forget(finishedNumbers)
+  // An order that the shop no longer has was archived. After a failed read, it may still be there.
+  const isFinished = (order: OrderWithBuyer | undefined) => (order ? isShipped(order) : error === null)
+  forget(numbers.filter(number => isFinished(cachedOrders.peek().get(number))))
 }
 
 function forget(numbers: readonly number[]): void {
