@@ -1,6 +1,6 @@
 import type { LookupAddress } from 'node:dns'
 import type { LookupFunction } from 'node:net'
-import { S3Client } from '@aws-sdk/client-s3'
+import { S3Client, type S3ServiceException } from '@aws-sdk/client-s3'
 import { createPinnedLookup, resolveGuardedHost } from '@bazaar/client/address-guard'
 import { DestinationError, type DestinationOptions, type S3Config } from './destination.ts'
 
@@ -15,7 +15,7 @@ const maxS3ResponseBytes = 4 * 1024 * 1024
 
 /** Sets every option that the SDK would otherwise take from the environment, `~/.aws`, or the metadata service. */
 export async function createS3Client(config: S3Config, options: DestinationOptions): Promise<S3Client> {
-  const { endpoint, region, accessKeyId, secretAccessKey, sessionToken } = config
+  const { endpoint, accessKeyId, secretAccessKey, sessionToken } = config
   const { isPublicOnly = false, idleTimeoutMs = defaultS3IdleTimeoutMs } = options
   if (isPublicOnly && endpoint !== '') await assertPublicEndpoint(endpoint)
 
@@ -25,14 +25,14 @@ export async function createS3Client(config: S3Config, options: DestinationOptio
   // Without keep-alive, nothing has to be closed, and each request's address is checked again.
   const agent = { keepAlive: false, ...(isPublicOnly && { lookup: lookUpPublicHost }) }
 
-  return new S3Client({
+  const location = { region: config.region }
+  const client = new S3Client({
     ...(endpoint !== '' && { endpoint, forcePathStyle: true }),
     ignoreConfiguredEndpointUrls: true,
     useDualstackEndpoint: false,
     useFipsEndpoint: false,
-    region,
-    // This only changes the region. The SDK never follows a redirect's URL.
-    followRegionRedirects: true,
+    region: async () => location.region,
+    followRegionRedirects: false,
     credentials: { accessKeyId, secretAccessKey, sessionToken },
     defaultsMode: 'standard',
     retryMode: 'standard',
@@ -49,6 +49,28 @@ export async function createS3Client(config: S3Config, options: DestinationOptio
       httpsAgent: agent,
     },
   })
+
+  followRegionRedirects(client, location)
+  return client
+}
+
+/**
+ * Sends a request again if the bucket is in another region, and remembers that region. The SDK's own option forgets it
+ * after each request, so every part of a backup would be uploaded twice. A redirect's URL is never followed.
+ */
+function followRegionRedirects(client: S3Client, location: { region: string }): void {
+  client.middlewareStack.add(
+    next => args =>
+      next(args).catch((error: S3ServiceException) => {
+        const isRedirect = error.$response?.statusCode === 301 || error.name === 'IllegalLocationConstraintException'
+        const region = error.$response?.headers['x-amz-bucket-region']
+        if (!isRedirect || !region) throw error
+
+        location.region = region
+        return next(args)
+      }),
+    { step: 'initialize' },
+  )
 }
 
 /** Node.js doesn't call `lookup` for an IP address, so the endpoint is also checked once up front. */

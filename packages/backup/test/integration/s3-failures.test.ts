@@ -160,6 +160,26 @@ t.test('a redirect is not followed', async t => {
   t.equal(target.connectionCount, 0)
 })
 
+t.test("the bucket's region is remembered after a redirect", async t => {
+  const regions: (string | undefined)[] = []
+  const mock = await startMock(t, ({ headers, method }, response) => {
+    regions.push(headers.authorization?.split('/')[2])
+    if (regions.at(-1) === 'eu-central-1') return response.end(method === 'GET' ? emptyListing : '')
+    sendError(response.setHeader('x-amz-bucket-region', 'eu-central-1'), 301, 'PermanentRedirect')
+  })
+
+  const bucket = await mock.open()
+  await bucket.list()
+  await bucket.put('file', Readable.from([Buffer.alloc(1)]))
+  t.strictSame(regions, ['us-east-1', 'eu-central-1', 'eu-central-1'])
+
+  const endless = await startMock(t, (_request, response) =>
+    sendError(response.setHeader('x-amz-bucket-region', 'eu-west-1'), 301, 'PermanentRedirect'),
+  )
+  await t.rejects((await endless.open()).list(), { problem: 'wrong-region' })
+  t.equal(endless.requests.length, 2)
+})
+
 t.test("a web session can't reach the private network", async t => {
   const mock = await startMock(t, (_request, response) => response.end(emptyListing))
   const byName = mock.endpoint.replace('http://127.0.0.1', 'https://localhost')
