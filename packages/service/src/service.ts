@@ -22,7 +22,12 @@ const checksPerTimeout = { public: 10, internal: 2 }
 
 /** The idle timeout of a connection during a request. It must exceed the 10 s that an order may take. */
 export const connectionTimeoutMs = 30_000
-const keepAliveTimeoutMs = 60_000
+
+/**
+ * How long a connection may be idle between requests. Caddy reuses one for two minutes. If the shop closed it first, an
+ * order that arrived at that moment would get a 502.
+ */
+const keepAliveTimeoutMs = 130_000
 
 /** The router's length limit for a path parameter. It is high so that the route's schema rejects long names instead. */
 export const maxRouteParamLength = 16 * 1024

@@ -1,6 +1,6 @@
 import { once } from 'node:events'
-import { type IncomingMessage, request, type Server } from 'node:http'
-import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
+import { createServer, type IncomingMessage, request, type Server } from 'node:http'
+import { type AddressInfo, connect, type Socket } from 'node:net'
 import { hostname } from 'node:os'
 import { text } from 'node:stream/consumers'
 import tap, { type Test } from 'tap'
@@ -178,6 +178,36 @@ tap.test('one IP address cannot take all connections, unless it is a trusted pro
   for (let index = 0; index < 7; index++) await connectFrom('192.0.2.3')
   await waitFor('the last is closed', () => open.size === 6)
   for (const socket of open) socket.destroy()
+})
+
+tap.test("an idle connection outlasts Caddy's two minutes, unless visitors need its place", async t => {
+  const { port } = await startShop(t, {})
+  const response = await fetch(`http://127.0.0.1:${port}/health`)
+  t.equal(response.headers.get('keep-alive'), 'timeout=130')
+
+  const listTimeouts = async (trustedProxies: string[]) => {
+    const server = createServer({ keepAliveTimeout: 130_000 })
+    limitConnections(server, 20, trustedProxies)
+    await once(server.listen(0, '127.0.0.1'), 'listening')
+
+    const accepted: Socket[] = []
+    const openConnection = async () => {
+      connect((server.address() as AddressInfo).port, '127.0.0.1').on('error', () => {})
+      accepted.push((await once(server, 'connection'))[0])
+      return server.keepAliveTimeout
+    }
+    const closeAll = () => Promise.all(accepted.splice(0).map(socket => once(socket.destroy(), 'close')))
+
+    const timeouts = [await openConnection(), await openConnection(), await openConnection()]
+    await closeAll()
+    timeouts.push(await openConnection())
+    await closeAll()
+    server.close()
+    return timeouts
+  }
+
+  t.strictSame(await listTimeouts([]), [130_000, 130_000, 60_000, 130_000])
+  t.strictSame(await listTimeouts(['127.0.0.1']), [130_000, 130_000, 130_000, 130_000])
 })
 
 tap.test('the error for oversized headers states the limit', async t => {
