@@ -1,6 +1,5 @@
-import { LowSync } from 'lowdb'
-import { JSONFileSync } from 'lowdb/node'
-import { pathExists } from './files.ts'
+import { CoalescedCall } from '@bazaar/contract'
+import { pathExists, readReplaceableJsonFile, writeFileAtomic } from './files.ts'
 import { localFilePath } from './local-files.ts'
 import { generateToken } from './token-file.ts'
 
@@ -12,18 +11,22 @@ export interface ClassroomData {
   customers: number
 }
 
-export type ClassroomFile = LowSync<ClassroomData>
+export interface ClassroomFile {
+  readonly data: ClassroomData
+  /** Resolves once the current `data` is on disk. */
+  save(): Promise<void>
+}
 
-export function openClassroomFile(dataDir: string): ClassroomFile {
-  const file = new LowSync(new JSONFileSync<ClassroomData>(classroomFilePath(dataDir)), {
-    secret: generateToken(),
-    customers: 0,
-  })
-  file.read()
+/** A damaged file is replaced, because it only means that the students have to join again. */
+export async function openClassroomFile(dataDir: string): Promise<ClassroomFile> {
+  const path = classroomFilePath(dataDir)
+  const stored = await readReplaceableJsonFile<ClassroomData | null>(path, null)
+  const data = stored ?? { secret: generateToken(), customers: 0 }
+  const write = new CoalescedCall(() => writeFileAtomic(path, JSON.stringify(data, null, 2)))
 
   // The file also marks the directory as a lesson's, so it can't wait for the first customer.
-  if (!isClassroomShop(dataDir)) file.write()
-  return file
+  if (stored === null) await write.run()
+  return { data, save: () => write.run() }
 }
 
 export function isClassroomShop(dataDir: string): boolean {

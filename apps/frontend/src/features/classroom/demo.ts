@@ -54,11 +54,12 @@ export class ClassroomDemo {
     this.#deps = deps
   }
 
-  addCustomer(): number {
-    this.#deps.stateFile.update(state => {
-      state.customers++
-    })
-    return this.#deps.stateFile.data.customers
+  async addCustomer(): Promise<number> {
+    const { stateFile } = this.#deps
+    const customer = ++stateFile.data.customers
+    await stateFile.save()
+
+    return customer
   }
 
   addSubscriber(participant: ClassroomParticipant | undefined, stream: EventEmitter): void {

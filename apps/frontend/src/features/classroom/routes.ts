@@ -53,7 +53,7 @@ interface ClassroomRouteDeps
  */
 export const classroomRoutes = unscopedPlugin(async (app: PublicApp, deps: ClassroomRouteDeps) => {
   const { commands, queries, withIdempotencyKey, events, access, cluster, clock, warn, supervisor, getUrl } = deps
-  const stateFile = openClassroomFile(deps.dataDirectory)
+  const stateFile = await openClassroomFile(deps.dataDirectory)
   const signer = new ClassroomSigner(stateFile.data.secret)
   const demo = new ClassroomDemo({
     cluster,
@@ -106,7 +106,7 @@ export const classroomRoutes = unscopedPlugin(async (app: PublicApp, deps: Class
     { config: { requires: 'nothing', ignoresInvalidToken: true }, schema: { hide: true } },
     async request => {
       const { participant } = access.getCaller(request)
-      const customer = typeof participant === 'number' ? participant : demo.addCustomer()
+      const customer = typeof participant === 'number' ? participant : await demo.addCustomer()
       return { data: { customer, pass: signer.createPass(customer), isNew: customer !== participant } }
     },
   )
