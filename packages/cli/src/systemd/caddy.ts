@@ -8,6 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { connect } from 'node:tls'
 import { ClusterError, readIfPermitted, readUnitProperty, runSystemctl } from '@bazaar/cluster'
 import { pathExists } from '@bazaar/data-directory'
+import { installCaddyWithApt } from './caddy-package.ts'
 import type { ConfigChanges } from './config-changes.ts'
 import { proxyAddress, proxyPorts } from './service-options.ts'
 import { buildCommandAsUser } from './service-user.ts'
@@ -15,7 +16,6 @@ import { isUnitActive, startUnit } from './unit-state.ts'
 
 const caddyfilePath = '/etc/caddy/Caddyfile'
 const sitePath = '/etc/caddy/bazaar.caddy'
-const installGuideUrl = 'https://caddyserver.com/docs/install'
 
 /** Where Caddy keeps the root certificate of its own certificate authority. */
 export const internalRootPath = '/var/lib/caddy/.local/share/caddy/pki/authorities/local/root.crt'
@@ -26,12 +26,6 @@ const privateDomainPattern = /(?:^|\.)(?:localhost|local|internal|test|example|h
 /** How long to wait for the certificate. With a correct DNS record, it usually takes under ten seconds. */
 const certificateTimeoutMs = 60_000
 const certificatePollIntervalMs = 250
-
-/** How long apt waits for another installation. A new server often installs updates in its first minutes. */
-const aptLockTimeoutSeconds = 300
-
-/** How much of a failed program's output to show. */
-const maxErrorLines = 5
 
 export function isPrivateDomain(domain: string): boolean {
   return privateDomainPattern.test(domain)
@@ -74,8 +68,8 @@ export async function assertProxyPortsFree(shopPort: number | undefined): Promis
 }
 
 /** Installs Caddy if it's missing, and checks that its service reads the usual Caddyfile. */
-export function ensureCaddyInstalled(): void {
-  if (readUnitProperty('caddy', 'LoadState') === 'not-found') installWithApt()
+export async function ensureCaddyInstalled(): Promise<void> {
+  if (readUnitProperty('caddy', 'LoadState') === 'not-found') await installCaddyWithApt()
   if (pathExists(caddyfilePath) && readUnitProperty('caddy', 'ExecStart').includes(caddyfilePath)) return
 
   throw new ClusterError(
@@ -130,35 +124,6 @@ export async function waitForCertificate(domain: string): Promise<boolean> {
   }
 
   return false
-}
-
-function installWithApt(): void {
-  const env = { ...process.env, DEBIAN_FRONTEND: 'noninteractive', PATH: `${process.env.PATH}:/usr/sbin:/sbin` }
-  const runApt = (...args: string[]) =>
-    spawnSync('apt-get', ['-q', '-o', `DPkg::Lock::Timeout=${aptLockTimeoutSeconds}`, ...args], {
-      encoding: 'utf8',
-      env,
-    })
-
-  if (runApt('--version').error !== undefined) {
-    const advice = 'install it with your package manager, such as "sudo dnf install caddy", and run this again'
-    throw new ClusterError('WRONG_STATE', `--domain needs Caddy; ${advice} (${installGuideUrl})`)
-  }
-
-  console.log('installing Caddy')
-  const install = () => runApt('install', '--yes', '--no-install-recommends', 'caddy')
-  if (install().status === 0) return
-
-  // A new server's package lists are often missing or out of date.
-  runApt('update')
-  const { status, stderr } = install()
-  if (status === 0) return
-
-  const reason = stderr.trim().split('\n').slice(-maxErrorLines).join('\n  ')
-  throw new ClusterError(
-    'WRONG_STATE',
-    `apt couldn't install Caddy; install it as ${installGuideUrl} describes, and run this again:\n  ${reason}`,
-  )
 }
 
 async function isPortFree(port: number): Promise<boolean> {

@@ -53,7 +53,7 @@ export async function installService(plan: ServicePlan): Promise<void> {
   await assertNoOtherSupervisor(unit.dataDirectory)
   if (domain !== '') await assertProxyPortsFree(wasRunning ? installed?.port : undefined)
   if (unit.backupDirectory !== null) prepareBackupDirectory(unit.user, unit.backupDirectory)
-  if (domain !== '') ensureCaddyInstalled()
+  if (domain !== '') await ensureCaddyInstalled()
 
   const siteChanges = new ConfigChanges()
   const serviceChanges = new ConfigChanges()
