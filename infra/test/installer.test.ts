@@ -176,6 +176,21 @@ t.test("a file system that can't be resized is used as it is, and the reason is 
   assertShape(t, growWith(0), { status: 0, stdout: /^$/ })
 })
 
+t.test('a program is installed even if the package lists are locked for minutes', async t => {
+  const { home, bash } = setUpInstaller()
+  const install = (lockedSeconds: number) =>
+    bash(
+      `rm -f ${home}/lists`,
+      'timeout() { shift; "$@"; }; sleep() { SECONDS=$((SECONDS + 10)); }',
+      `apt-get() { if [[ $1 == install ]]; then [[ -e ${home}/lists ]]; else update; fi; }`,
+      `update() { ((SECONDS > ${lockedSeconds})) && touch ${home}/lists; }`,
+      'ensure_installed missing-program',
+    ).status
+
+  t.equal(install(200), 0)
+  t.equal(install(9999), 1)
+})
+
 t.test('Caddy gets the drop-in of `service install`, and stays disabled', async t => {
   const { home, bash } = setUpInstaller()
   mkdirSync(join(home, 'caddy'))

@@ -26,7 +26,11 @@ const expectations: [commandLine: string, status: number, output: RegExp][] = [
   ['sales --day today', 0, /Whale/],
   ['clock', 0, /today is /],
   ['token add packer --may orders', 0, /^[\w-]{32,}\n$/],
-  ['token renew admin', 2, /from the parameter owner; .*\naws ssm put-parameter --overwrite .*--name owner /],
+  [
+    'token renew admin',
+    2,
+    /from the parameter owner; .*\naws ssm put-parameter --overwrite .*--region us-east-1 --name owner /,
+  ],
   ['hooks add http://127.0.0.1:9/ --yes', 0, /^whsec_\S+\n$/],
   ['hooks remove http://127.0.0.1:9/', 0, /^removed after position \d+\n$/],
   ['backup /root/shop.copy', 0, /orders backed up to /],

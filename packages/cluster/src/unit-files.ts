@@ -15,6 +15,8 @@ export interface DeployedUnits {
   usesDatabase: boolean
   /** The SSM parameter from which each boot takes the owner's token, if there is one. */
   tokenParameter: string | undefined
+  /** That parameter's AWS region. Units that the stack's installer didn't write may lack it. */
+  parameterRegion?: string | undefined
 }
 
 /** Returns null unless the units of `deploy units` name this data directory. */
@@ -31,6 +33,7 @@ export function readDeployedUnits(dataDir: string): DeployedUnits | null {
     processNames: target.match(/(?<=bazaar-)\w+-\d+(?=\.service)/g) ?? [],
     usesDatabase: /^EnvironmentFile=/m.test(readIfPermitted(join(unitDirectory, 'bazaar-order-1.service'))),
     tokenParameter: read('ADMIN_TOKEN_PARAMETER'),
+    parameterRegion: read('PARAMETER_REGION'),
   }
 }
 

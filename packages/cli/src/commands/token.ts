@@ -147,14 +147,8 @@ async function renewToken(dataDirectory: string, name: string, keepOld: string |
     keepOld === undefined ? 0 : parseDurationOption('keep-old', keepOld, maxGracePeriodSeconds * 1000)
   if (name !== ownerTokenName) return rotateToken(dataDirectory, name, Math.ceil(gracePeriodMs / 1000))
 
-  const parameter = (await findUnits(dataDirectory))?.tokenParameter
-  if (parameter) {
-    throw new CommandLineError(
-      `each boot takes the owner's token from the parameter ${parameter}; keep the old token for your existing ` +
-        'backups, run this on your own computer, and reboot the instance:\n' +
-        `aws ssm put-parameter --overwrite --type SecureString --name ${shellQuote(parameter)} --value "$(openssl rand -hex 32)"`,
-    )
-  }
+  const units = await findUnits(dataDirectory)
+  if (units?.tokenParameter) throw new CommandLineError(explainRenewal(units.tokenParameter, units.parameterRegion))
   if (process.env.ADMIN_TOKEN) {
     throw new CommandLineError("the owner's token comes from ADMIN_TOKEN; restart the shop with a new value instead")
   }
@@ -165,6 +159,17 @@ async function renewToken(dataDirectory: string, name: string, keepOld: string |
   const token = await rotateAdminToken(dataDirectory)
   console.error(backupNotice)
   return token
+}
+
+/** In another region, `--overwrite` would silently create a second parameter, and the old token would stay valid. */
+function explainRenewal(parameter: string, region: string | undefined): string {
+  const place = region === undefined ? "on your own computer, with the stack's region" : 'on your own computer'
+  const target = `--region ${shellQuote(region ?? 'REGION')} --name ${shellQuote(parameter)}`
+  return (
+    `each boot takes the owner's token from the parameter ${parameter}; keep the old token for your existing ` +
+    `backups, run this ${place}, and reboot the instance:\n` +
+    `aws ssm put-parameter --overwrite --type SecureString ${target} --value "$(openssl rand -hex 32)"`
+  )
 }
 
 function printToken(token: string): void {
