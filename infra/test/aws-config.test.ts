@@ -6,11 +6,13 @@ import { createServer as createHttpsServer } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
+import { EC2Client } from '@aws-sdk/client-ec2'
 import t from 'tap'
 import { createSelfSignedCertificate, opensslSkipReason } from '../../test/support/certificate.ts'
 import { createTempDirectory } from '../../test/support/temp-directory.ts'
 import { AwsClient } from '../lib/deploy/aws-client.ts'
-import type { ConnectionOptions } from '../lib/deploy/aws-config.ts'
+import { type ConnectionOptions, loadAwsConfig } from '../lib/deploy/aws-config.ts'
+import { explainAwsError } from '../lib/deploy/aws-errors.ts'
 import { checkCredentials } from '../lib/deploy/preflight.ts'
 import { generateSignInCode } from '../lib/sign-in.ts'
 import { region, repositoryRoot, runToCompletion } from './mock-aws.ts'
@@ -124,6 +126,21 @@ t.test("the CDK's CA bundle is trusted", { skip: opensslSkipReason }, async t =>
   t.equal((await callAws({ ...env, AWS_CA_BUNDLE: cert })).length, 3)
   t.equal((await callAws({ ...env, AWS_PROFILE: 'inspected' })).length, 3)
   t.equal((await callAws(env, { caBundlePath: cert })).length, 3)
+})
+
+t.test("the SDK's errors for a silent server and for missing credentials are explained", async t => {
+  const silent = createServer(() => {})
+  await once(silent.listen(0, '127.0.0.1'), 'listening')
+  t.teardown(() => silent.close().closeAllConnections())
+
+  const explainFailure = async (env: NodeJS.ProcessEnv) => {
+    setUp({ AWS_ENDPOINT_URL: `http://127.0.0.1:${(silent.address() as AddressInfo).port}`, ...env })
+    const aws = new AwsClient(new EC2Client({ ...(await loadAwsConfig({}, 50)), region }), region)
+    return aws.getTemplate('Bazaar').catch(error => explainAwsError(error, region).message)
+  }
+
+  t.match(await explainFailure({}), /^can't reach AWS in us-east-1: .* 50 ms/)
+  t.match(await explainFailure({ AWS_PROFILE: 'deleted' }), /^no credentials \(/)
 })
 
 t.test("a profile with MFA gets a command that signs in and keeps the profile's region", async t => {

@@ -14,12 +14,21 @@ export interface ConnectionOptions {
   caBundlePath?: string | undefined
 }
 
-export async function loadAwsConfig(flags: ConnectionOptions): Promise<EC2ClientConfig> {
+/** By default, the SDK would wait for a response forever. With its three attempts, a failure shows after a minute. */
+const defaultTimeoutMs = 20_000
+
+export async function loadAwsConfig(flags: ConnectionOptions, timeoutMs = defaultTimeoutMs): Promise<EC2ClientConfig> {
   const { env } = process
   const options = addCdkSettings(flags)
   const profile = options.profile || env.AWS_PROFILE || env.AWS_DEFAULT_PROFILE || 'default'
   const agent = await createAgent(options, profile)
-  const requestHandler = { httpAgent: agent, httpsAgent: agent }
+  const requestHandler = {
+    httpAgent: agent,
+    httpsAgent: agent,
+    requestTimeout: timeoutMs,
+    throwOnRequestTimeout: true,
+    socketTimeout: timeoutMs,
+  }
 
   // Signing in may take requests of its own, such as those to IAM Identity Center.
   const signIn = { profile, clientConfig: { requestHandler }, mfaCodeProvider: () => rejectMfaPrompt(profile) }

@@ -1,5 +1,6 @@
 import { type DeployOptions, parseDeployOptions } from '@bazaar/cli/deploy'
 import { CommandLineError, exitCodes, promptUser } from '@bazaar/terminal'
+import { explainAwsError } from './aws-errors.ts'
 import { deploy } from './deploy.ts'
 import { loadDeployment } from './deployment.ts'
 import { destroy } from './destroy.ts'
@@ -35,5 +36,7 @@ async function runCommand(options: DeployOptions): Promise<number> {
     destroy: () => destroy(deployment, options),
   }
 
-  return commands[options.command]()
+  return commands[options.command]().catch((error: Error) => {
+    throw explainAwsError(error, deployment.aws.region)
+  })
 }

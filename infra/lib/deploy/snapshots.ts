@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { CommandLineError, type promptUser } from '@bazaar/terminal'
 import type { AwsClient } from './aws-client.ts'
 import { deploy } from './deploy.ts'
-import { type Deployment, requireInstance } from './deployment.ts'
+import { type Deployment, formatDeployCommand, requireInstance } from './deployment.ts'
 import { DeployError } from './error.ts'
 import { recordBackup } from './shop-api.ts'
 
@@ -24,8 +24,8 @@ export async function backUpToSnapshot(deployment: Deployment): Promise<number> 
   await waitForSnapshot(aws, snapshot)
   console.log(`${snapshot} is complete. To restore it on a new instance:
 
-bazaar deploy destroy     # keeps the current volume
-bazaar deploy restore ${snapshot}`)
+${formatDeployCommand(deployment, 'destroy')}     # keeps the current volume
+${formatDeployCommand(deployment, 'restore', snapshot)}`)
 
   if (!(await recordBackup(instance.url, process.env.ADMIN_TOKEN))) {
     console.log(`
@@ -101,7 +101,7 @@ export async function restoreFromSnapshot(
 
   const id = await aws.createVolume(snapshot, zone, settings.stackName)
   console.log(`restored ${snapshot} to ${id} in ${zone}; if a later step fails, continue with
-bazaar deploy --data-volume ${id} --zone ${zone}`)
+${formatDeployCommand(deployment, '--data-volume', id, '--zone', zone)}`)
   const restoredSettings = { ...settings, dataVolume: { id, zone } }
 
   return deploy({ aws, settings: restoredSettings, context: { ...context, dataVolume: id, zone } }, 'any', prompt)
