@@ -500,13 +500,25 @@ t.test('the CSV has a column for each statistic and a row for each run', async t
 
 t.test('a new statistic reaches the CSV, after the released columns', async t => {
   const run = buildRun(0.2, 'on', 1, 1)
-  const [header, row] = formatBenchmarkCsv({ ...example, runs: [run] }).split('\n')
+  const readCells = (shown: typeof run) => {
+    const [columns, values] = formatBenchmarkCsv({ ...example, runs: [shown] })
+      .split('\n')
+      .map(line => line.split(','))
+    return columns.map((column, index) => `${column}=${values[index]}`)
+  }
+  const before = readCells(run)
+  const releasedCount = before.findIndex(cell => cell.startsWith('missedStarts=')) + 1
 
-  latencyStatistics.splice(4, 0, 'p90')
+  // The name is one that no real statistic will get.
+  latencyStatistics.splice(4, 0, 'invented')
   t.teardown(() => latencyStatistics.splice(4, 1))
-  t.equal(
-    formatBenchmarkCsv({ ...example, runs: [{ ...run, order: { ...run.order, p90: 7 } }] }),
-    `${header},lookup_p90,order_p90,lookupAndOrder_p90\n${row},,7,\n`,
+  const after = readCells({ ...run, order: { ...run.order, invented: 7 } })
+
+  t.equal(releasedCount, 29)
+  t.strictSame(after.slice(0, releasedCount), before.slice(0, releasedCount))
+  t.strictSame(
+    after.filter(cell => !before.includes(cell)),
+    ['lookup_invented=', 'order_invented=7', 'lookupAndOrder_invented='],
   )
 })
 
