@@ -291,11 +291,11 @@ t.test('every operation has a client method, and every method was called', async
     operations.filter(operation => !wasSent(operation)),
     // `listOrderEvents` gets the same pages from `GET /events`, which older shops have too.
     ['GET /events/orders'],
-    'operations without a tested method',
+    'if not, add a method in packages/client/src/shop, and call it in test/api/client-methods.test.ts',
   )
   t.strictSame(
     Object.getOwnPropertyNames(BazaarClient.prototype).filter(method => !usedMembers.has(method)),
     [],
-    'untested methods',
+    'if not, call the method in test/api/client-methods.test.ts',
   )
 })

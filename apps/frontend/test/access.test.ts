@@ -220,6 +220,7 @@ tap.test('the permissions table covers every route', async t => {
   t.strictSame(
     listRoutes(app).filter(route => !isInTable(route)),
     [],
+    'if not, add a line to permissionsTable in apps/frontend/test/access.test.ts',
   )
 })
 
@@ -235,6 +236,7 @@ tap.test('the server has every route of the route map', async t => {
   t.strictSame(
     mappedRoutes.filter(route => !servedRoutes.includes(route)),
     [],
+    'if not, write the route, and register its plugin in apps/frontend/src/wiring/http-servers.ts or in its feature',
   )
 })
 

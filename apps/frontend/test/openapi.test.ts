@@ -30,6 +30,7 @@ tap.test('every route is an operation, unless it is marked as a page or as inter
   t.strictSame(
     apiRoutes.filter(route => !['operationId', 'summary', 'tags'].every(key => operations.get(route)[key])),
     [],
+    "if not, add an operationId, a summary, and tags to the route's schema",
   )
 })
 
@@ -44,6 +45,7 @@ tap.test('every member and parameter has a description', async t => {
   t.strictSame(
     findPaths((node, path) => /\/(properties|parameters)\/[^/]+$/.test(path) && !node.description),
     [],
+    'if not, wrap its schema in member() or optional()',
   )
 })
 
@@ -62,6 +64,7 @@ tap.test('the tags group the operations as the client guide groups the methods',
   t.strictSame(
     listed.map(({ operationId, tags }) => `${operationId}: ${tags}`),
     listed.map(({ operationId, row }) => `${operationId}: ${areas[row]}`),
+    "if not, change the route's tag, or the method's row in docs/developers/client.md",
   )
   t.strictSame(new Set(operations.values().flatMap(({ tags }) => tags)), new Set([...areas, 'stocks']))
 })
@@ -71,7 +74,8 @@ tap.test("every response's example matches its schema, and has no undocumented m
     const [method, path] = route.split(' ')
     for (const { value } of Object.values(responses[200].content['application/json']?.examples ?? {})) {
       const response = { statusCode: 200, headers: { 'content-type': 'application/json' }, body: JSON.stringify(value) }
-      t.doesNotThrow(() => assertResponseMatchesSpec(method, path, response), route)
+      const advice = `${route}: if not, add examples to the response's members, or a responseExample to the route`
+      t.doesNotThrow(() => assertResponseMatchesSpec(method, path, response), advice)
     }
   }
 })

@@ -30,7 +30,7 @@ type MaybeOptions = CallOptions | undefined
 const cart = { lines: [{ name: 'Tux', quantity: 1 }], hold: 60 }
 const dateRange = { from: '2026-12-20', to: '2026-12-20' }
 
-/** A call to every method, with its expected return type. The last test type-checks this file. */
+/** A call to every method, with its expected return type. `integration/types.test.ts` type-checks this file. */
 const methods = {
   product: (shop, options) => shop.product('Tux', options) satisfies Promise<{ product: Product | null; hit: boolean }>,
   products: (shop, options) => shop.products({ ...options, limit: 5 }) satisfies Promise<Product[]>,
@@ -317,7 +317,9 @@ async function captureHeaders(call: () => Promise<unknown>): Promise<unknown[]> 
 // The inner loops use `assert`, because thousands of tap assertions would take seconds.
 t.test('every method sends the key, the token and the headers, however they are passed', async t => {
   const names = Object.getOwnPropertyNames(BazaarClient.prototype).filter(name => !/^(constructor|close)$/.test(name))
-  t.strictSame(Object.keys(methods).sort(), names.sort(), 'every method is tried')
+  const advice =
+    'every method is tried; if not, add a call to `methods` in packages/client/test/request-options.test.ts'
+  t.strictSame(Object.keys(methods).sort(), names.sort(), advice)
   for (const [clientName, shop] of Object.entries(clients)) {
     for (const [method, call] of Object.entries(methods)) {
       for (const [style, options] of Object.entries(optionStyles)) {

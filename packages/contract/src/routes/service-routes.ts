@@ -24,7 +24,17 @@ import type {
 } from '../log/service-queries.ts'
 import type { RawBody } from './route-map.ts'
 
-/** Served by `apps/catalog/src/app.ts`, and called by `CatalogClient`. */
+/**
+ * The catalog's routes. To add one, follow `GET /changed` through these steps:
+ *
+ * 1. List it below. The schema of a query goes in `log/service-queries.ts`.
+ * 2. Register it in `apps/catalog/src/app.ts`. If the response must reflect the latest writes, take a log index as
+ *    `GET /products` does, and wait for it in a method of `Catalog`. The frontend sends `cache.highestSeenIndex`.
+ * 3. Add a method to `packages/client/src/services/catalog-client.ts`.
+ * 4. Add that method's name to `CatalogReader` in `apps/frontend/src/products/catalog-pool.ts`.
+ * 5. Pass the frontend's `catalogPool` to the public route's plugin, and call the method through `catalogPool.read`,
+ *    as `apps/frontend/src/wiring/create-components.ts` does. The pool tries the other catalogs if one fails.
+ */
 export interface CatalogRoutes extends MonitoringRoutes {
   'GET /products': { query: Static<typeof CatalogListQuery>; response: CatalogPage | string }
   'GET /products/:name': { response: ReadResult<Product | null> }
