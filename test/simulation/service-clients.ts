@@ -63,6 +63,7 @@ export function createCatalogClient({ catalogRpc, changeStreams }: World, caller
       catalogRpc.call(caller, name, options?.timeoutMs ?? requestTimeoutMs, service => service.list(index)),
     listProductsPage: (page: ProductPageOptions, options?: RequestOptions): Promise<ProductPage> =>
       catalogRpc.call(caller, name, options?.timeoutMs ?? requestTimeoutMs, service => service.page(page)),
+    listStaffProductsJSON: (): Promise<string> => Promise.reject(new Error('the simulation has no admin')),
     changedSince: (index: number, options?: RequestOptions): Promise<ReadResult<CatalogChange[]>> =>
       catalogRpc.call(caller, name, options?.timeoutMs ?? requestTimeoutMs, service => service.changedSince(index)),
     async *changes(options?: Partial<StreamOptions>): AsyncGenerator<readonly CatalogChange[]> {

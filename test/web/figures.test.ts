@@ -185,8 +185,6 @@ t.test(
 
     // This recount finds what the shop expects.
     await page.reload()
-    await goTo('products')
-    await page.getByText('Mug may be missing').waitFor()
     await goTo('products/count')
     await page.getByLabel('Count of Mug').fill('2')
     await page.getByRole('link', { name: /^Finish/ }).click()

@@ -33,6 +33,7 @@ const permissionsTable = `
   GET    /page/orders                         o     a
   GET    /page/orders/1/history               o     a
   GET    /page/changes                        o s r a
+  GET    /page/products                       o s r a
   GET    /page/order-counts                   o     a
   GET    /page/processes                            a
   POST   /page/processes/order-1/kill               a

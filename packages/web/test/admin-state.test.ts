@@ -1,20 +1,17 @@
-import { assertShape } from '../../../test/support/assert-shape.ts'
 import './fixtures/browser-globals.ts'
 import t, { type Test } from 'tap'
 import { asJson } from '../../../test/support/as-json.ts'
 import { alerts, refreshAlerts } from '../src/admin/state/alerts.ts'
 import { historyRevision, reloadOnChange } from '../src/admin/state/changes.ts'
 import {
-  archivedProducts,
   archiveSku,
   customListings,
   findKnownSku,
   listingCategories,
-  loadUnknownSkus,
   restoreSku,
   writeListing,
 } from '../src/admin/state/listing-state.ts'
-import { applyProductChanges, indexByName, pollOnHandStock, products } from '../src/admin/state/product-state.ts'
+import { archivedProducts } from '../src/admin/state/product-state.ts'
 import { acceptInvitation, pendingInvitation, signIn, signOut } from '../src/admin/state/session.ts'
 import { isSignedOut, loadShopInfo, shopInfo } from '../src/admin/state/shop-info.ts'
 import { isTestMode, loadStoreInfo, productImages, storeInfo } from '../src/admin/state/store-info.ts'
@@ -112,19 +109,6 @@ t.test('the page reloads once after a restore, and not for earlier ones', async 
   changes.restores++
   await wait(9)
   t.equal(reload.calls.length, 1)
-})
-
-t.test('the stock on hand of changed products is fetched 100 at a time', async t => {
-  shopInfo.value = null
-  const wait = showTab(t)
-  const changed = Array.from({ length: 101 }, (_, index) => ({ name: `#${index + 1}`, price: 2.5, quantity: 3 }))
-  const { requests } = mockApi({ data: [] }, { data: [{ ...changed[100], onShelf: 8 }] })
-  applyProductChanges(changed)
-  t.teardown(pollOnHandStock())
-  await wait(3)
-
-  assertShape(t, requests.flat(), [/^GET \/products\?name=%231&.*&name=%23100$/, /^GET \/products\?name=%23101$/])
-  t.strictSame([requests.length, products.value.get('#101').onShelf], [2, 8])
 })
 
 t.test('signing in saves only a token that the shop accepts', async t => {
@@ -228,19 +212,10 @@ t.test("a new listing isn't sent again after a response that leaves its outcome 
   t.strictSame(requests, [['POST /listings', { title: 'Shirt' }]])
 })
 
-t.test("only those of a listing's SKUs are fetched that are neither active nor archived", async t => {
-  archivedProducts.value = indexByName([{ name: 'OLD' }])
-  const { requests } = mockApi({ data: [{ name: 'NEW', price: 2.5, quantity: 3 }] })
-  await loadUnknownSkus({ variants: ['MUG', 'OLD', 'NEW'].map(name => ({ name })) })
-
-  t.strictSame(requests.flat(), ['GET /products?name=NEW'])
-  t.hasStrict(findKnownSku('NEW'), { product: { price: 2.5 }, isActive: true })
-})
-
 t.test('an archived SKU keeps its latest stock, and is restored at its price', async t => {
   const { requests } = mockApi({ data: {} }, { data: mug })
   await archiveSku({ ...mug, quantity: 99 })
-  t.strictSame(findKnownSku('MUG'), { product: mug, isActive: false })
+  t.strictSame(findKnownSku('MUG'), { product: { ...mug, isArchived: true }, isActive: false })
 
   await restoreSku(mug)
   t.strictSame([asJson(findKnownSku('MUG')), archivedProducts.value.size], [{ product: mug, isActive: true }, 0])

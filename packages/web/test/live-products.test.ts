@@ -3,24 +3,17 @@ import t from 'tap'
 import { assertShape } from '../../../test/support/assert-shape.ts'
 import { getParcelLines, loadSkusWithoutShipping, needsShipping } from '../src/admin/orders/parcel-contents.ts'
 import { shortages } from '../src/admin/orders/shortages.ts'
-import {
-  archivedProducts,
-  archiveIfActive,
-  customListings,
-  loadListings,
-  loadUnknownSkus,
-} from '../src/admin/state/listing-state.ts'
+import { archiveIfActive, customListings, loadListings } from '../src/admin/state/listing-state.ts'
 import { getStockCorrections, saveStockCount } from '../src/admin/state/product-api.ts'
 import {
-  applyProductChanges,
-  archiveRevision,
+  archivedProducts,
   areProductsLoaded,
   getCommittedUnits,
   getStockRevision,
-  loadProducts,
   products,
-  refreshProducts,
+  storeProducts,
 } from '../src/admin/state/product-state.ts'
+import { loadProducts } from '../src/admin/state/product-sync.ts'
 import { hasOnlySampleProducts, isSampleShop, remainingSampleProducts } from '../src/admin/state/sample-products.ts'
 import { isStockLive, subscribeToShop } from '../src/admin/state/shop-events.ts'
 import { shopInfo } from '../src/admin/state/shop-info.ts'
@@ -38,7 +31,7 @@ t.beforeEach(() => {
   archivedProducts.value = new Map()
 })
 
-t.test('the stock is loaded on connecting, follows events, and is live only while a catalog is up', async t => {
+t.test("a guest's stock is loaded on connecting, follows events, and is live only while a catalog is up", async t => {
   shopInfo.value = null
   const wait = showTab(t)
   const stream = createEventStream()
@@ -52,7 +45,7 @@ t.test('the stock is loaded on connecting, follows events, and is live only whil
   subscribeToShop()
   t.strictSame([areProductsLoaded.value, isStockLive.value], [false, false])
   await wait(0)
-  t.strictSame([areProductsLoaded.value, archiveRevision.value, shopInfo.value.may], [true, 1, []])
+  t.strictSame([areProductsLoaded.value, shopInfo.value.may], [true, []])
   t.strictSame([readQuantity(), isStockLive.value], [4, false])
 
   await stream.send('cluster', describeCluster('down', 'up'))
@@ -62,7 +55,7 @@ t.test('the stock is loaded on connecting, follows events, and is live only whil
 
   await stream.send('product', { name: 'MUG' })
   await wait(1)
-  t.strictSame([readQuantity(), archiveRevision.value], [undefined, 2])
+  t.equal(readQuantity(), undefined)
 
   await stream.close()
   await wait(0)
@@ -70,6 +63,7 @@ t.test('the stock is loaded on connecting, follows events, and is live only whil
 })
 
 t.test("a count shows at once, but doesn't put an archived product on sale", async t => {
+  storeProducts([{ ...vase, isArchived: true }])
   const { requests } = mockApi({ data: { ...mug, quantity: 1 } }, { data: vase })
   await saveStockCount({ name: 'MUG', counted: 3, seen: 7 })
   await saveStockCount({ name: 'VASE', counted: 1, seen: 0 })
@@ -81,22 +75,6 @@ t.test("a count shows at once, but doesn't put an archived product on sale", asy
 t.test('committed units include those that are missing, and guests see none', async t => {
   const figures = [mug, { quantity: 0, onShelf: 1, shortage: 2 }, { quantity: 5 }, undefined]
   t.strictSame(figures.map(getCommittedUnits), [2, 3, 0, 0])
-})
-
-t.test("a late lookup doesn't bring back an archived product", async t => {
-  mockApi({ data: [mug] })
-  const refreshing = refreshProducts(['MUG'])
-  applyProductChanges([{ name: 'MUG' }])
-  await refreshing
-  t.equal(readQuantity(), undefined)
-})
-
-t.test("a late lookup of a new SKU doesn't undo its first sale", async t => {
-  mockApi({ data: [{ ...vase, quantity: 1 }] })
-  const loading = loadUnknownSkus({ variants: [{ name: 'VASE' }] })
-  applyProductChanges([vase])
-  await loading
-  t.equal(products.value.get('VASE').quantity, 0)
 })
 
 t.test("a slow response doesn't replace newer listings", async t => {
@@ -145,8 +123,8 @@ t.test("a shop is a demonstration until it has a store, or a product of the owne
     [[], false, [[], true, false]],
   ]) {
     openAdmin({ samples: ['Fox'], hasStore })
-    mockApi({ data: list })
-    await loadProducts()
+    mockApi({ data: list.map(product => Object.assign(product, { price: 1 })) })
+    await loadProducts(false)
     t.strictSame([remainingSampleProducts.value, hasOnlySampleProducts.value, isSampleShop.value], expected)
   }
 
@@ -178,8 +156,10 @@ t.test('images come from the storefront until someone signs in who may read the 
 })
 
 t.test("an archived product's stock is corrected if it's short, but only if the import has a quantity", async t => {
+  mockApi({ index: 1, data: [] })
+  await loadProducts(true)
   const correct = (quantity?: number) => {
-    mockApi(lastPage({ ...vase, shortage: 2 }))
+    mockApi({ index: 1, data: [{ ...vase, shortage: 2, isArchived: true }] })
     return getStockCorrections([{ name: 'VASE', quantity }], [])
   }
   assertShape(t, await correct(1), [{ name: 'VASE', counted: 1 }])

@@ -7,7 +7,7 @@ import { addToCart, registerMessage } from '../src/admin/register/cart.ts'
 import { needsDecision, retrySale, sendQueuedSales, startSaleQueue } from '../src/admin/register/sale-queue.ts'
 import { loadSales, queuedSales, removeSale, updateSale } from '../src/admin/register/sale-storage.ts'
 import { adoptOutboxSale, completeSale } from '../src/admin/register/sales.ts'
-import { applyProductChanges, getCommittedUnits, products } from '../src/admin/state/product-state.ts'
+import { getCommittedUnits, products, storeProducts } from '../src/admin/state/product-state.ts'
 import { isSignedOut } from '../src/admin/state/shop-info.ts'
 import { currentToast, hideToast } from '../src/admin/ui/toast-state.ts'
 import { getStorageKey } from '../src/shared/storage.ts'
@@ -93,7 +93,7 @@ t.test("a sale isn't deducted again if its stock event arrives before its respon
     await queueMug()
     mockApi(recorded)
     const sending = sendQueuedSales()
-    applyProductChanges([event])
+    storeProducts([event])
     await sending
     t.strictSame([listKeys(), products.value.get('MUG')?.quantity], [[], quantity])
   }
@@ -101,7 +101,7 @@ t.test("a sale isn't deducted again if its stock event arrives before its respon
 
 t.test('a sale of units that have sold out meanwhile never makes the stock negative', async t => {
   await queueMug()
-  applyProductChanges([{ ...mug, quantity: 0, onShelf: 2 }])
+  storeProducts([{ ...mug, quantity: 0, onShelf: 2 }])
   t.equal(getAvailableUnits('MUG'), 0)
 
   mockApi(recorded)

@@ -30,7 +30,7 @@ import {
 import { loadSales, removeSale } from '../src/admin/register/sale-storage.ts'
 import { completeSale, payReservation } from '../src/admin/register/sales.ts'
 import { sendOrder } from '../src/admin/state/outbox.ts'
-import { applyProductChanges } from '../src/admin/state/product-state.ts'
+import { storeProducts } from '../src/admin/state/product-state.ts'
 import { getDraftStorageKey } from '../src/admin/ui/form-drafts.ts'
 import { ApiRequestError } from '../src/shared/api.ts'
 import { safeSessionStorage } from '../src/shared/storage.ts'
@@ -73,7 +73,7 @@ t.test("a price that is set back, or set without a line, follows the product's p
   setCartPrice('MUG', mug.price)
   setCartPrice('2027', 1)
   addToCart('2027')
-  applyProductChanges([{ ...mug, price: 9 }])
+  storeProducts([{ ...mug, price: 9 }])
   t.strictSame(['MUG', '2027'].map(getCartPrice), [9, 20])
 })
 

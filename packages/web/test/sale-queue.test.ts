@@ -7,6 +7,7 @@ import { maxQueuedSales, needsDecision, retrySale, sendQueuedSales } from '../sr
 import { hasUnstoredSales, loadSales, queuedSales, removeSale, updateSale } from '../src/admin/register/sale-storage.ts'
 import { adoptOutboxSale, completeSale } from '../src/admin/register/sales.ts'
 import { resumeOutbox } from '../src/admin/state/outbox.ts'
+import { loadProducts, syncProducts } from '../src/admin/state/product-sync.ts'
 import { unauthorizedCount } from '../src/shared/api.ts'
 import { dayMs } from '../src/shared/clock.ts'
 import { accessToken, getStorageKey, safeSessionStorage } from '../src/shared/storage.ts'
@@ -76,17 +77,22 @@ t.test('sold units are unavailable from the moment of the sale, and are deducted
 })
 
 t.test('the units of a resent sale stay unavailable without an event, and are deducted only once', async t => {
-  for (const [name, responses, available] of [
-    ['the shop has one less', [recorded, { data: [{ ...mug, quantity: 4 }] }], 4],
-    ["the page's stock had the sale already", [recorded, { data: [mug] }], 5],
-    ['the key was used before', [createFailure('KEY_REUSED'), { data: [{ ...mug, quantity: 4 }] }], 4],
-    ["the stock can't be read", [recorded], 4],
+  mockApi({ index: 1, data: [] })
+  await loadProducts(true)
+
+  for (const [name, response, changed, available] of [
+    ['the shop has one less', recorded, [{ ...mug, quantity: 4 }], 4],
+    ["the page's stock had the sale already", recorded, [], 5],
+    ['the key was used before', createFailure('KEY_REUSED'), [{ ...mug, quantity: 4 }], 4],
   ] as const) {
     signIn('anna')
     await sellMug()
-    mockApi(...responses)
+    mockApi(response, { index: 2, data: changed })
     await sendQueuedSales()
-    t.strictSame([loadSales(), getAvailableUnits('MUG')], [[], available], name)
+    t.strictSame([loadSales(), getAvailableUnits('MUG')], [[], 4], `${name}, before the stock is read`)
+
+    await syncProducts()
+    t.equal(getAvailableUnits('MUG'), available, name)
   }
 })
 

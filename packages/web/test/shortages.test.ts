@@ -1,12 +1,12 @@
 import './fixtures/browser-globals.ts'
 import t from 'tap'
 import { asJson } from '../../../test/support/as-json.ts'
-import { waitFor } from '../../../test/support/wait.ts'
 import { planCancellation } from '../src/admin/orders/cancel-order.ts'
-import { getMissingProducts, refreshShortages, shortages, watchShortages } from '../src/admin/orders/shortages.ts'
+import { getMissingProducts, needsCount, shortages } from '../src/admin/orders/shortages.ts'
 import { activeOrderNumber, claimNextOrder, packableOrders } from '../src/admin/shipping/packing-claims.ts'
 import { saveStockCount } from '../src/admin/state/product-api.ts'
-import { applyProductChanges, listStaleShortages } from '../src/admin/state/product-state.ts'
+import { storeProducts } from '../src/admin/state/product-state.ts'
+import { mug } from './fixtures/admin.ts'
 import { createFailure, mockApi } from './fixtures/api.ts'
 import { addOrder, mugLine, openAdminWith, vase, vaseLine } from './fixtures/vases.ts'
 
@@ -16,38 +16,27 @@ const listShortages = () => [...shortages.value.values()]
 
 t.beforeEach(() => openAdminWith(shortVase))
 
-t.test('shortages are looked up after events, but only for sold-out and archived products', async t => {
-  openAdminWith(vase)
-  applyProductChanges([
-    { name: 'VASE', price: 95, quantity: 0 },
-    { name: 'MUG', price: 8, quantity: 4 },
-    { name: 'URN' },
-  ])
-  const urn = { name: 'URN', price: 40, quantity: 0, onShelf: 0, shortage: 1 }
-  const { requests } = mockApi({ data: [shortVase] }, { data: [urn], next: null })
-
-  Object.assign(document, { hidden: false })
-  t.teardown(watchShortages())
-  Object.assign(document, { hidden: true })
-
-  await waitFor('both shortages', () => shortages.value.size === 2)
+t.test('an archived product can be short too', async t => {
+  storeProducts([{ name: 'URN', price: 40, quantity: 0, onShelf: 0, shortage: 1, isArchived: true }])
   t.strictSame(listShortages(), [{ name: 'URN', title: 'URN', units: 1, onHand: 0 }, vaseShortage])
-  t.strictSame(requests.flat(), ['GET /products?name=VASE', 'GET /products?offSale&limit=1000'])
 })
 
-t.test('a shortage outlasts a failed lookup, which stays due', async t => {
-  applyProductChanges([{ name: 'VASE', title: 'Vase', price: 95, quantity: 3 }])
-  mockApi(createFailure('INVALID'), { data: [{ ...vase, quantity: 3 }] })
-
-  await refreshShortages()
-  t.strictSame([listShortages(), listStaleShortages()], [[vaseShortage], ['VASE']])
-  await refreshShortages()
-  t.strictSame([listShortages(), listStaleShortages()], [[], []])
+t.test('a count that changes nothing is saved only for a product that is short, or may be', async t => {
+  const isSaved = (figures: object) => {
+    openAdminWith({ ...vase, ...figures })
+    return needsCount('VASE')
+  }
+  t.strictSame([{ shortage: 2 }, { counts: 1 }, { counts: 1, quantity: 1 }, {}].map(isSaved), [
+    true,
+    true,
+    false,
+    false,
+  ])
 })
 
 t.test("another product's sale doesn't render the shortages again", async t => {
   const before = shortages.value
-  applyProductChanges([{ name: 'MUG', price: 8, quantity: 4 }])
+  storeProducts([{ name: 'MUG', price: 8, quantity: 4 }])
   t.equal(shortages.value, before)
 })
 
@@ -67,9 +56,9 @@ t.test("a packer isn't given an order whose last unit has just shipped or been r
   for (const known of [shortVase, vase]) {
     openAdminWith(known)
     addOrder(1)
-    const { requests } = mockApi({ data: [{ ...shortVase, onShelf: 0 }] })
+    const { requests } = mockApi({ index: 0, data: [{ ...shortVase, onShelf: 0 }, mug] })
     await claimNextOrder()
-    t.strictSame([activeOrderNumber.value, requests.flat()], [null, ['GET /products?name=VASE&name=MUG']])
+    t.strictSame([activeOrderNumber.value, requests.flat()], [null, ['GET /page/products?after=0']])
   }
 })
 

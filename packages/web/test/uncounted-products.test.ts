@@ -6,10 +6,11 @@ import { asJson } from '../../../test/support/as-json.ts'
 import { waitFor } from '../../../test/support/wait.ts'
 import { planCancellation } from '../src/admin/orders/cancel-order.ts'
 import { shortages } from '../src/admin/orders/shortages.ts'
-import { describeUncounted, loadShortCounts, uncountedProducts } from '../src/admin/orders/uncounted-products.ts'
+import { fetchShortCounts, uncountedProducts } from '../src/admin/orders/uncounted-products.ts'
 import { packableOrders } from '../src/admin/shipping/packing-claims.ts'
 import { sendMutation } from '../src/admin/state/outbox.ts'
 import { saveStockCount } from '../src/admin/state/product-api.ts'
+import { storeProducts } from '../src/admin/state/product-state.ts'
 import { createFailure, mockApi } from './fixtures/api.ts'
 import { addOrder, mugLine, openAdminWith, vase, vaseLine } from './fixtures/vases.ts'
 
@@ -22,9 +23,7 @@ const listUncounted = () => [...uncountedProducts.value]
 const isRestocked = async (order: OrderDetails) => (await planCancellation(order)).change.restock !== false
 const countVase = () => saveStockCount({ name: 'VASE', counted: 1, seen: 1 })
 
-/** The admin remembers what it has read for each value of `corrections`, so the tests never repeat one. */
-let corrections = 0
-const createCountedVase = () => ({ ...vase, counts: 1, corrections: ++corrections })
+const countedVase = { ...vase, counts: 1, corrections: 1 }
 
 t.beforeEach(() => openAdminWith(vase))
 
@@ -36,11 +35,6 @@ t.test("an order's own report keeps it from being restocked, even once it's with
   })
   t.equal(await isRestocked(addOrder(1, { ...reported, ...withdrawn })), false)
   t.equal(await isRestocked(addOrder(1, { ...reported, packed: true })), false)
-  t.equal(
-    describeUncounted(addOrder(1, reported), name => name === 'MUG'),
-    null,
-    'only the mug is taken back',
-  )
 })
 
 t.test("another order's report counts only for items that should still be on the shelf", async t => {
@@ -95,33 +89,38 @@ t.test('a short count is a hint until the product is counted or delivered', asyn
     ['stocked', 1, []],
     ['counted', 0, []],
   ] as const) {
-    openAdminWith(createCountedVase())
+    openAdminWith(countedVase)
     mockApi({ data: [{ what, change }, shortCount], next: null })
-    await loadShortCounts()
-    t.strictSame(listUncounted(), names, `${what} ${change}`)
+    t.strictSame(await fetchShortCounts(addOrder(1)), names, `${what} ${change}`)
   }
 })
 
-t.test('a short count leaves restocking off until a recount, and a failed check is an error', async t => {
-  openAdminWith(createCountedVase())
-  mockApi(createFailure('INVALID'), { data: [shortCount], next: null }, { data: createCountedVase() })
+t.test('a short count leaves restocking off, and a failed check is an error', async t => {
+  openAdminWith(countedVase)
+  mockApi(createFailure('INVALID'), { data: [shortCount], next: null })
   await t.rejects(planCancellation(addOrder(1)), { reason: 'INVALID' })
   t.equal(await isRestocked(addOrder(1)), false)
-
-  await countVase()
-  t.strictSame(listUncounted(), [])
 })
 
-t.test('one page of history is read once, and only for a counted, sold-out product in open orders', async t => {
+t.test("history is read only for an open order's own counted, sold-out products", async t => {
   const { requests } = mockApi({ data: [{ what: 'sold', change: -1 }], next: '5-0' })
   for (const change of [{ quantity: 1 }, { onShelf: 0 }, { shortage: 1 }, { counts: 0 }]) {
-    openAdminWith({ ...createCountedVase(), ...change })
-    await loadShortCounts()
+    openAdminWith({ ...countedVase, ...change })
+    await fetchShortCounts(addOrder(1))
   }
+
+  openAdminWith(countedVase)
+  storeProducts([{ ...countedVase, name: 'URN' }])
+  await fetchShortCounts(addOrder(1, { packed: true }))
+  await fetchShortCounts(addOrder(2, { lines: [mugLine] }))
   t.strictSame(requests, [])
 
-  openAdminWith(createCountedVase())
-  await loadShortCounts()
-  await loadShortCounts()
+  await fetchShortCounts(addOrder(3))
   t.strictSame(requests, [['GET /products/VASE/history']])
+})
+
+t.test("a product that hasn't loaded is checked too", async t => {
+  storeProducts([{ name: 'VASE' }])
+  mockApi({ data: [shortCount], next: null })
+  t.equal(await isRestocked(addOrder(1)), false)
 })

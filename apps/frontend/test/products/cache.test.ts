@@ -784,3 +784,33 @@ tap.test('a read by staff replaces an older cached product, without caching what
   t.strictSame(await reading, product)
   t.equal(cache.get('Tux'), undefined)
 })
+
+tap.test("the admin's request for changes evicts only the products that the cache has in an older state", async t => {
+  const { cache, catalog, fill } = setUpCache()
+  const fox = { ...tux(1), name: 'Fox' }
+  for (const product of [tux(5), fox]) await fill(10, product)
+  cache.onChange({ index: 12 })
+
+  const data = [
+    { ...tux(4), onShelf: 7, index: 13 },
+    { ...fox, onShelf: 2, index: 9 },
+  ]
+  const reading = cache.getStaffProductsJson(8)
+  t.equal(catalog.lastRequest(null).index, 12, 'the catalog must have everything that this frontend has announced')
+  catalog.lastRequest(null).respondWithList({ index: 15, data })
+
+  t.strictSame(JSON.parse(String(await reading)), { index: 15, data })
+  t.strictSame([cache.get('Tux'), cache.get('Fox')], [undefined, json(fox)])
+  void cache.fetch('Tux')
+  t.equal(catalog.lastRequest('Tux').index, 13)
+})
+
+tap.test('admin tabs that connect together share one list', async t => {
+  const { cache, catalog } = setUpCache()
+  const readings = [cache.getStaffProductsJson(0), cache.getStaffProductsJson(0)]
+  await flushPromises()
+  t.equal(catalog.requests.length, 1)
+
+  catalog.lastRequest(null).respondWithList({ index: 10, data: [] })
+  t.equal(await readings[0], await readings[1])
+})

@@ -7,6 +7,7 @@
 import type { Static } from 'typebox'
 import type { ConnectedServer, Health } from '../api/cluster-api.ts'
 import type { Product } from '../api/product.ts'
+import type { StaffProduct } from '../api/staff-products.ts'
 import type { AssumedFormats, CatalogStatus, DiskStatus, ReplicaStatus, VoteRecord } from '../api/status.ts'
 import type { SeedChanges } from '../config/seed-products.ts'
 import type { OrderQueryResult } from '../log/commands.ts'
@@ -21,6 +22,7 @@ import type {
   ReplicaLogQuery,
   ReplicaStatusQuery,
   SaltedBodyQuery,
+  StaffProductsQuery,
 } from '../log/service-queries.ts'
 import type { RawBody } from './route-map.ts'
 
@@ -38,6 +40,7 @@ import type { RawBody } from './route-map.ts'
 export interface CatalogRoutes extends MonitoringRoutes {
   'GET /products': { query: Static<typeof CatalogListQuery>; response: CatalogPage | string }
   'GET /products/:name': { response: ReadResult<Product | null> }
+  'GET /staff-products': { query: Static<typeof StaffProductsQuery>; response: ReadResult<StaffProduct[]> }
   'GET /changed': { query: Static<typeof CatalogChangedQuery>; response: ReadResult<CatalogChange[]> }
   'GET /changes': { response: RawBody }
   'GET /list-changes': { response: SeedChanges }

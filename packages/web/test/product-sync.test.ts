@@ -1,0 +1,172 @@
+import './fixtures/browser-globals.ts'
+import t, { type Test } from 'tap'
+import { asJson } from '../../../test/support/as-json.ts'
+import { clusterStatus } from '../src/admin/state/cluster-status.ts'
+import { archiveSku } from '../src/admin/state/listing-state.ts'
+import { updateProduct } from '../src/admin/state/product-api.ts'
+import { archivedProducts, products } from '../src/admin/state/product-state.ts'
+import {
+  followProductEvent,
+  loadProducts,
+  showWrittenProducts,
+  syncProducts,
+  tryToSyncProducts,
+} from '../src/admin/state/product-sync.ts'
+import { mug, openAdmin } from './fixtures/admin.ts'
+import { createFailure, delayResponse, mockApi } from './fixtures/api.ts'
+import { flushPromises, showTab } from './fixtures/timers.ts'
+import { vase } from './fixtures/vases.ts'
+
+const publicMug = { name: 'MUG', title: 'Mug', price: 8.1, quantity: 5 }
+const soldMug = { ...mug, quantity: 2, onShelf: 4 }
+const archivedVase = { ...vase, isArchived: true }
+
+const listActive = () => asJson([...products.value.values()])
+const listArchived = () => asJson([...archivedProducts.value.values()])
+
+/** Connects a visible tab to a shop that has mugs and vases at index 10. */
+async function connect(t: Test) {
+  // A signed-in user would start the admin's other polls.
+  openAdmin({ may: [] })
+  const wait = showTab(t)
+  mockApi({ index: 10, data: [mug, vase] })
+  await loadProducts(true)
+  return wait
+}
+
+t.test('any number of events takes one request at a time, until the announced index is reached', async t => {
+  const wait = await connect(t)
+  const { requests } = mockApi({ index: 11, data: [soldMug] }, { index: 3010, data: [archivedVase] })
+  for (let index = 11; index <= 3010; index++) followProductEvent({ ...publicMug, index })
+  await wait(0)
+  t.strictSame([requests.length, listActive()], [1, [soldMug, vase]])
+
+  await wait(3)
+  followProductEvent({ ...publicMug, index: 3010 })
+  await wait(1)
+  t.strictSame(requests.flat(), ['GET /page/products?after=10', 'GET /page/products?after=11'])
+  t.strictSame([listActive(), listArchived()], [[soldMug], [archivedVase]])
+})
+
+t.test('a failed request is repeated, and a server that trails changes nothing', async t => {
+  const wait = await connect(t)
+  mockApi(createFailure('INVALID'), { index: 9, data: [{ ...mug, price: 1 }] }, { index: 11, data: [soldMug] })
+  followProductEvent({ ...publicMug, index: 11 })
+  await wait(1)
+  t.strictSame(listActive(), [mug, vase])
+  await wait(2)
+  t.strictSame(listActive(), [soldMug, vase])
+})
+
+t.test('a row is replaced whole, and a list without changes is kept', async t => {
+  await connect(t)
+  const archive = archivedProducts.value
+  mockApi({ index: 11, data: [{ name: 'MUG', price: 9, quantity: 1 }] })
+  await syncProducts()
+  t.strictSame(listActive(), [{ name: 'MUG', price: 9, quantity: 1 }, vase])
+  t.equal(archivedProducts.value, archive)
+})
+
+t.test('a new connection starts from 0, since a restore lowers the index and removes products', async t => {
+  await connect(t)
+  const { requests } = mockApi({ index: 4, data: [soldMug] })
+  await loadProducts(true)
+  t.strictSame([requests.flat(), listActive()], [['GET /page/products?after=0'], [soldMug]])
+})
+
+t.test('after signing out, a late response adds no staff figures, and events need no request', async t => {
+  const wait = await connect(t)
+  const respond = delayResponse()
+  followProductEvent({ ...publicMug, index: 11 })
+  await wait(0)
+
+  const { requests } = mockApi({ data: [publicMug] })
+  await loadProducts(false)
+  respond({ index: 11, data: [soldMug, archivedVase] })
+  await wait(1)
+  t.strictSame([listActive(), listArchived()], [[publicMug], []])
+
+  followProductEvent({ ...publicMug, quantity: 1, index: 12 })
+  await wait(1)
+  t.strictSame([listActive(), requests.flat()], [[{ ...publicMug, quantity: 1 }], ['GET /products']])
+})
+
+t.test('an older server is asked for its lists, until it has been upgraded', async t => {
+  const wait = await connect(t)
+  const lists = [{ data: [soldMug] }, { data: [vase], next: null }]
+  const { requests } = mockApi(createFailure('ROUTE_NOT_FOUND', {}, 404), ...lists, { index: 12, data: [vase] })
+  followProductEvent({ ...publicMug, index: 11 })
+  await wait(5)
+  t.strictSame([listActive(), listArchived()], [[soldMug], [archivedVase]])
+
+  followProductEvent({ name: 'VASE', index: 12 })
+  await wait(5)
+  t.strictSame([listActive(), listArchived()], [[soldMug, vase], []])
+  t.strictSame(requests.flat(), [
+    'GET /page/products?after=10',
+    'GET /products',
+    'GET /products?offSale&limit=1000',
+    'GET /page/products?after=11',
+  ])
+})
+
+t.test('writes show without a response from the catalog, and share one request for changes', async t => {
+  const wait = await connect(t)
+  const catalogResponse = Promise.withResolvers<Response>()
+  let reads = 0
+  globalThis.fetch = async (_url, options) => {
+    if (options?.method !== 'GET') return Response.json({ data: {} })
+    reads++
+    return catalogResponse.promise
+  }
+
+  await updateProduct('Mug saved', 'MUG', { price: 9, title: null })
+  await updateProduct('Urn saved', 'URN', { price: 40, quantity: 2 })
+  await archiveSku(vase)
+  const written = [
+    { name: 'MUG', price: 9, quantity: 5, onShelf: 7 },
+    { name: 'URN', price: 40, quantity: 2 },
+  ]
+  await wait(0)
+  t.strictSame([listActive(), listArchived(), reads], [written, [archivedVase], 1])
+
+  mockApi({ index: 13, data: [...written, archivedVase] })
+  catalogResponse.resolve(Response.json({ index: 11, data: [] }))
+  await wait(2)
+})
+
+t.test("a response that was on its way doesn't undo a write, but the next one corrects a wrong guess", async t => {
+  const wait = await connect(t)
+  const respond = delayResponse()
+  followProductEvent({ ...publicMug, index: 11 })
+  await wait(0)
+
+  showWrittenProducts([
+    { name: 'MUG', price: 9 },
+    { name: 'VASE', onShelf: 0 },
+    { name: 'URN', price: 40 },
+  ])
+  respond({ index: 11, data: [soldMug] })
+  await wait(0)
+  t.strictSame([products.value.get('MUG').price, products.value.get('VASE').onShelf], [9, 0])
+
+  const { requests } = mockApi({ index: 11, data: [] })
+  await wait(3)
+  t.strictSame([listActive(), requests.length], [[soldMug, vase], 1])
+})
+
+t.test('shipping waits only briefly for a silent catalog, and not at all for one that is down', async t => {
+  const wait = await connect(t)
+  const respond = delayResponse()
+  const finished: string[] = []
+  void tryToSyncProducts().then(() => finished.push('silent'))
+  clusterStatus.value = { replicas: [], catalogs: [{ role: 'down' }] } as never
+  void tryToSyncProducts().then(() => finished.push('down'))
+
+  await wait(1)
+  t.strictSame(finished, ['down'])
+  await wait(1)
+  t.strictSame(finished, ['down', 'silent'])
+  respond({ index: 10, data: [] })
+  await flushPromises()
+})
