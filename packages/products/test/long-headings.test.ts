@@ -114,3 +114,20 @@ t.test("a column that earlier releases left unused doesn't rename products, so a
     ['Shirt - S', 'Shirt - M'],
   )
 })
+
+t.test('in a file with prices, only a heading that speaks of stock is proposed', async t => {
+  for (const heading of split(`Pack size|UOM_Count|Thread count|Pages|Shelf|Rating|Pack qty|Qty per case|Units per box
+    |Anzahl Seiten|Füllmenge|Verpackungsmenge|Quantité par lot|Cantidad por caja|Quantità per confezione
+    |Quantidade por embalagem|Aantal per doos`)) {
+    t.equal((await read(`Name;Price;${heading}\nMug;9;6`)).stockHint, null, heading)
+  }
+
+  for (const heading of split(`Count|Remaining|Available|Boxes in stock|Qty Leeds|Bestand Köln|Gezählt|Stock Lyon
+    |Disponible|Giacenza Roma|Estoque Porto|Voorraad Gent`)) {
+    const { stockHint } = await read(`Name;Price;UOM_Count;${heading}\nMug;9;6;7`)
+    t.equal(stockHint?.split(';')[0], `the stock may be in "${heading}"`, heading)
+  }
+
+  const remembered = await read('Name;Price;Leeds;UOM_Count\nMug;9;7;6', { savedMappings: [['Leeds', 'quantity']] })
+  t.strictSame(remembered.warnings, [])
+})

@@ -4,7 +4,13 @@ import { phrase } from '../model/phrase.ts'
 import { quoteValues } from '../model/validation.ts'
 import { findUnknownColumns, formatColumnHint, type HeaderMapping } from './columns.ts'
 import { normalizeHeader } from './export-formats.ts'
-import { isCountedHeading, isLikelyCountHeading, isStockHeading, mapLongHeading } from './long-headings.ts'
+import {
+  isCountedHeading,
+  isLikelyCountHeading,
+  isStockHeading,
+  mapLongHeading,
+  speaksOfStock,
+} from './long-headings.ts'
 import { couldBeCounts, findPriceCandidates, holdsMoney } from './missing-columns.ts'
 
 const onHandPattern = /^onhand(?:current|new|noteditable)?$/
@@ -129,8 +135,9 @@ function checkOtherCounts(table: MappedTable): string | null {
   const isRemainder = (heading: string) => getSubtracted(table).length > 0 && /^available/i.test(heading)
   // `On hand (new)` is named even if it's marked as not used, because an error in version 1.7 advised that choice.
   const unused = [...findUnknownColumns(headers, mapping), ...filterByHeading(ignoredColumns, headers, /^onhandnew$/)]
+  const mayBeStock = table.isStockCount ? isLikelyCountHeading : speaksOfStock
   const candidates = unused
-    .filter(column => replacedColumns.includes(column) || isLikelyCountHeading(headers[column] ?? ''))
+    .filter(column => replacedColumns.includes(column) || mayBeStock(headers[column] ?? ''))
     .filter(column => holdsCount(table, column))
   const others = getHeadings(table, candidates).filter(heading => !isRemainder(heading))
   if (others.length === 0) return null

@@ -144,6 +144,33 @@ export function pickLikelyHeadings(field: 'price' | 'quantity', headings: readon
   return likely.length > 0 ? likely : possible
 }
 
+/** These say that a number is stock, whatever else the heading says, as in `Stock Leeds` and `Boxes on hand`. */
+const plainStockPattern = new RegExp(
+  anyOf(`stock invent onhand bestand lager vorrat existencia giacenz scort magazzino estoque voorraad avail verfugbar
+    disponi beschikba ^[qs]oh$`),
+)
+
+/** These may count anything, so the heading's other words must be about stock too, unlike in `Thread count`. */
+const bareCountPattern = new RegExp(
+  `^${stockWord}*${anyOf(`count units pcs pieces remaining left balance stuck stk vorhanden unites restante? unidades
+    pezzi saldo stuks aanwezig`)}${stockWord}*$`,
+)
+
+/** A quantity that describes one item, as in `Pack qty` and `Anzahl Seiten`. */
+const contentsPattern = new RegExp(
+  anyOf(`pack case box carton bundle uom per(?:unit|item|set) net pages karton gebinde inhalt full vpe seiten colis boite
+    lot conditionnement caja paquete envase confezion scatola caixa embalagem pacote doos verpak inhoud pagina`),
+)
+
+/** Whether a heading in a product list speaks of stock. Such a list has many other numbers, such as a pack's size. */
+export function speaksOfStock(heading: string): boolean {
+  const letters = toLetters(heading)
+  if (isMoneyHeading(heading) || isOtherNumberHeading(heading)) return false
+  if (plainStockPattern.test(letters) || bareCountPattern.test(letters) || countedPattern.test(letters)) return true
+
+  return likelyPatterns.quantity.test(letters.replaceAll('count', '')) && !contentsPattern.test(letters)
+}
+
 /** Lists the unused columns that may hold the stock of a table in which none was recognized. */
 export function findStockCandidates(
   headers: readonly string[],
@@ -156,7 +183,7 @@ export function findStockCandidates(
     .filter(column => holdsMostly(dataRows, column, text => parseWholeNumber(text) <= maxLikelyStock))
     .map(column => headers[column] ?? '')
     .filter(heading => !isMoneyHeading(heading))
-  return pickLikelyHeadings('quantity', headings)
+  return mapping.columns.price.length > 0 ? headings.filter(speaksOfStock) : pickLikelyHeadings('quantity', headings)
 }
 
 function holdsMostly(dataRows: readonly string[][], column: number, fits: (text: string) => boolean): boolean {
