@@ -147,6 +147,17 @@ t.test("a likely stock column is named in the admin's terms", async t => {
   t.equal(await shop.getStock('Plate'), 4)
 })
 
+t.test('the review lists an ID without effect as not used, and offers to make it the SKU', async t => {
+  await chooseFile('Item_ID,Name,Price,Stock\n17,Brie,9,4\n')
+  const advice = page.getByText('its own stock: under Columns, set "Item_ID" to "SKU"')
+  await advice.waitFor()
+
+  const role = page.getByRole('combobox', { name: 'Item_ID' })
+  t.equal(await role.inputValue(), 'not used')
+  await role.selectOption({ label: 'SKU' })
+  await advice.waitFor({ state: 'detached' })
+})
+
 t.test("the review names a price list's SKUs that the shop lacks", async t => {
   await chooseFile('SKU,Price\nPlate,10\nSPOON,3\n')
   await page.getByRole('button', { name: 'Import 1 product' }).waitFor()

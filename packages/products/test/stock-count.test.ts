@@ -65,7 +65,8 @@ t.test("a stock count's other columns change nothing", async t => {
   const text = 'SKU,Name,Quantity,Category,Draft,Limit,Image URL\nMUG,Old title,7,Old,yes,x,https://example.com/a.jpg'
   const { counts, changes, gone, listings, downloads, notes } = await plan(text)
   t.strictSame(counts, [mugCount])
-  t.strictSame([changes, gone, listings, downloads, notes], [[], [], [], [], []])
+  t.strictSame([changes, gone, listings, downloads], [[], [], [], []])
+  t.strictSame(notes, ['not used: "Category", "Draft", "Limit", "Image URL"'])
 
   const file = await read(text)
   t.strictSame([file.products, file.listings], [[], []])

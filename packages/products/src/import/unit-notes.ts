@@ -1,0 +1,78 @@
+/** Finds prices by weight, length, area, or volume, in seven languages. The shop sells only whole items. */
+import { phrase } from '../model/phrase.ts'
+import { type ImportNote, quoteValue } from '../model/validation.ts'
+import { anyOf, normalizeHeader } from '../table/export-formats.ts'
+import type { SelectedRow } from '../table/select-rows.ts'
+import type { ProductTable } from '../table/table.ts'
+
+const metricUnit = anyOf('gram(?:me?|mi|mo|[ao])? met(?:er|re|ro|ri) lit(?:er|re|ro|ri)')
+
+const longUnit = anyOf(`(?:[kcq]h?u?ilo|[ck]enti|zenti|mill?i|quadrat|kubik|lauf)?${metricUnit}[sn]? (?:k|ch|qu)il[oi]s?
+  kgs? lbs? pounds? ounces? oz yards? yds? foot feet ft sqft sqm inch(?:es)? gallons? tonnes? tons? pfund libras? onzas?
+  etto cm mm ml cl ltr? mtr? lfm qm m[23]`)
+
+/** These letters are also sizes and articles, so in a heading they count only after a word such as `per`. */
+const shortUnit = anyOf('g gr m l')
+
+const per = `(?:[/([]|\\b${anyOf('per pro je par por au al le el il')} )`
+const amount = '(?:\\d[\\d.,]* ?)'
+
+/** `Price (£)` may be spelled `Price in pounds`, so a pound is a weight only after a word such as `per`. */
+const headingPattern = new RegExp(
+  `(?:^|[^a-z])(?!pound|libra)${longUnit}(?:preis|prijs|price)?\\b|` +
+    `(?:${per} ?${amount}?|${amount})${shortUnit}\\b(?!['’])|(?![([])${per} ?(?:pound|libra)\\b`,
+)
+
+/** `500 g` and `Bag of 2 kg` are the size of one item, but `1 kg` and `100 g` are usual measures for a price. */
+const cellPattern = new RegExp(
+  `^(?:[^\\d]*${per} ?${amount}?|(?:1|100|1000) ?|[^\\d]*\\b)(?:${longUnit}|${shortUnit})\\b(?!['’])`,
+)
+
+const unitHeading = anyOf(`units? einheit unite unidad unita unidade eenheid`)
+
+/** Every word must be known, which keeps out `Weight unit` and `Purchase unit`. */
+const unitHeadingPattern = new RegExp(
+  `^${anyOf(`${unitHeading} uom um udm me per pro par por je soldby soldper pricedby pricedper measure(?:ment)?`)}$|` +
+    `^${anyOf('price pricing sales? selling base preis verkaufs mengen ma(?:ß|ss) basis prijs verkoop meet maat')}` +
+    `(?:${unitHeading}|uom|per|pro)$|^(?:prix|precio|prezzo|preco)(?:par|por|per|al|au)$|` +
+    `^${unitHeading}(?:of|de|di|and)?` +
+    `${anyOf('measure(?:ment)? sale type name precision mesure vente prix medida venta precio misura vendita venda')}$`,
+)
+
+/** In `Weight,Unit`, the unit belongs to the weight. */
+const measurementPattern = new RegExp(
+  anyOf(`weight length width height volume content gewicht lange breite hohe inhalt fullmenge poids longueur conten peso
+    longitud lunghezza comprimento conteudo lengte inhoud`),
+)
+
+export function findUnitNotes(table: ProductTable, rows: readonly SelectedRow[]): ImportNote[] {
+  const { headers, columns } = table
+  const label = phrase('prices by weight or measure are imported as the price of one item')
+
+  const priceHeadings = [...columns.price, ...columns.salePrice].map(column => headers[column] ?? '')
+  const measuredHeadings = priceHeadings.filter(heading => headingPattern.test(toWords(heading)))
+  if (measuredHeadings.length > 0) return measuredHeadings.map(heading => [label, quoteValue(heading)])
+
+  const unitColumns = [...headers.keys()].filter(column => isUnitColumn(headers, column))
+  return rows.flatMap(({ row, group, title }): ImportNote[] => {
+    const unit = unitColumns.map(column => row.getCell(column) || group.head.getCell(column)).find(isMeasure)
+    return unit === undefined ? [] : [[label, `${quoteValue(title || row.get('sku'))} (${quoteValue(unit)})`]]
+  })
+}
+
+function isUnitColumn(headers: readonly string[], column: number): boolean {
+  const name = normalizeHeader((headers[column] ?? '').replaceAll(/\(.*\)/g, ''))
+  const followsMeasurement = measurementPattern.test(normalizeHeader(headers[column - 1] ?? ''))
+  return unitHeadingPattern.test(name) && !(followsMeasurement && new RegExp(`^${unitHeading}$`).test(name))
+}
+
+/** A longer cell is a description, and searching it would be slow. */
+const maxUnitLength = 40
+
+const isMeasure = (cell: string): boolean => cell.length <= maxUnitLength && cellPattern.test(toWords(cell))
+
+/** Returns `price per m2` for `Price per m²`, `price_per_m2`, and `PricePerM2`. */
+function toWords(text: string): string {
+  const spaced = text.replaceAll(/(?<=\p{Ll}{2})(?=\p{Lu})|[_\s-]+/gu, ' ')
+  return spaced.normalize('NFKD').replaceAll(/\p{M}/gu, '').toLowerCase()
+}

@@ -1,0 +1,56 @@
+import t from 'tap'
+import { openProductFile, type ReadProductsOptions, readProducts } from '../src/index.ts'
+
+const label = 'prices by weight or measure are imported as the price of one item'
+const split = (texts: string) => texts.split(/\s*\|/)
+
+async function readUnitNotes(text: string, options: ReadProductsOptions = {}): Promise<string[]> {
+  const { notes } = readProducts(await openProductFile(Buffer.from(text), 'list.csv'), options)
+  return notes.filter(note => note.startsWith(label))
+}
+
+const readPriceHeading = (heading: string) =>
+  readUnitNotes(`Name;${heading}\nBrie;9`, { overrides: new Map([[heading, 'price']]) })
+
+t.test('a heading that gives a price by weight or measure gets a note, in seven languages', async t => {
+  t.strictSame(await readUnitNotes('Name;Price (per kg)\nBrie;9'), [`${label}: "Price (per kg)"`])
+
+  for (const heading of split(`Price per kg|Price/kg|price_per_m|PricePerKg|Price per pound|Price / lb|Price per yard
+    |Price per m²|Price per sq ft|€/m|Price (100g)|Preis je 100 g|Kilopreis|Meterpreis|kg-Preis|Preis pro lfm
+    |Quadratmeterpreis|Preis (€/l)|Prix au kilo|Prix au mètre|Prix le litre|Precio por metro|Precio por kilogramo
+    |Prezzo al chilo|Prezzo all'etto|Preço por quilo|Preço por quilograma|Prijs per meter|Literprijs`)) {
+    t.strictSame(await readPriceHeading(heading), [`${label}: "${heading}"`], heading)
+  }
+})
+
+t.test('other headings get none', async t => {
+  for (const heading of split(`Price per item|Unit price|Prix à l'unité|Price L|Price in pounds|Price (pounds)
+    |Preis inkl. 19 % MwSt.|Prezzo netto|Prezzo al pubblico|Price (GBP)|Instagram price`)) {
+    t.strictSame(await readPriceHeading(heading), [], heading)
+  }
+})
+
+t.test('a column of units names the products that are priced by measure', async t => {
+  t.strictSame(await readUnitNotes('Name;Price;Unit\nBrie;9;kg\nMug;7;each\nRope;2;m'), [
+    `${label}: "Brie" ("kg"), "Rope" ("m")`,
+  ])
+
+  for (const heading of split(`UOM|Unit of Measure|Sold by|Price unit|Price per|Einheit|Mengeneinheit|Maßeinheit|ME
+    |Unité|Unité de vente|Unidad de medida|Unità di misura|U.M.|Unidade|Eenheid|Verkoopeenheid`)) {
+    t.strictSame(await readUnitNotes(`Name;Price;${heading}\nBrie;9;kg`), [`${label}: "Brie" ("kg")`], heading)
+  }
+
+  for (const unit of split('KG|Kilo|per lb|€/kg|100 g|1kg|je 250 g|m²|Mètre|metri|litros|lfd. Meter|Pound (lb)|L')) {
+    t.strictSame(await readUnitNotes(`Name;Price;Unit\nBrie;9;${unit}`), [`${label}: "Brie" ("${unit}")`], unit)
+  }
+})
+
+t.test("an item's own size or weight isn't the measure of its price", async t => {
+  for (const unit of split("each|Stück|pcs|500 g|750ml|Bag of 2 kg|à l'unité|Set")) {
+    t.strictSame(await readUnitNotes(`Name;Price;Unit\nBrie;9;${unit}`), [], unit)
+  }
+
+  for (const headings of ['Weight;Unit', 'Inhalt;Einheit', 'Shelf;Variant Weight Unit', 'Shelf;Purchase unit']) {
+    t.strictSame(await readUnitNotes(`Name;Price;${headings}\nBrie;9;2;kg`), [], headings)
+  }
+})
