@@ -1,5 +1,6 @@
 // Follows the stock and the money through exchanges. The admin's own code takes the items back, in a real shop.
 import '../../packages/web/test/fixtures/browser-globals.ts'
+import { getReturnedValue, withoutWaiver } from '@bazaar/contract/rules/exchange-refunds'
 import { listSentItems } from '@bazaar/contract/rules/sent-items'
 import t, { type Test } from 'tap'
 import { PostgresServer } from '../../packages/lab/src/bench/comparison/postgres-server.ts'
@@ -9,7 +10,6 @@ import { submitRefund } from '../../packages/web/src/admin/orders/refund-form.ts
 import { suggestRefundAmount } from '../../packages/web/src/admin/orders/refund-plan.ts'
 import {
   getPaidOrderNumber,
-  getReturnedValue,
   loadReplacements,
   restockOldUnit,
 } from '../../packages/web/src/admin/orders/replacements.ts'
@@ -18,7 +18,6 @@ import {
   recordReturn,
   returnReplacedItems,
   toQuantities,
-  withoutWaiver,
 } from '../../packages/web/src/admin/orders/return-plan.ts'
 import { accessToken } from '../../packages/web/src/shared/storage.ts'
 import { openAdmin } from '../../packages/web/test/fixtures/admin.ts'
@@ -51,11 +50,11 @@ const returnOf = (name: string) => ({ lines: [{ name, returned: 1 }] })
 const listItems = async (number: number) => listSentItems(await shop.getOrder(number), await loadReplacements(number))
 
 /** Opens Return items, Refund, or Cancel order, and picks one unit of `sku`, or else everything. */
-async function openDialog(number: number, sku?: string, choice: object = {}) {
+async function openDialog(number: number, sku?: string, { restock = true } = {}) {
   const order = await shop.getOrder(number)
   const rows = listReturnRows(order, await loadReplacements(getPaidOrderNumber(order)))
   const picked = sku ? rows.filter(({ item }) => item.line.name === sku).map(row => ({ ...row, units: 1 })) : rows
-  const takeBack = () => returnReplacedItems(order, { rows, picked, restock: true, restocksUnsure: false, ...choice })
+  const takeBack = () => returnReplacedItems(order, { rows, picked, restock })
 
   return {
     rows: rows.map(({ units, kind, item }) => `${units} ${kind} ${item.line.name.at(-1)}`),
@@ -68,7 +67,7 @@ async function openDialog(number: number, sku?: string, choice: object = {}) {
       const selection = { quantities: toQuantities(order, picked), includesShipping: false }
       const amount = suggestRefundAmount(withoutWaiver(order, picked), selection)
       const rest = await takeBack()
-      await submitRefund(rest.order, { ...selection, quantities: rest.quantities, amount, restock: true, reason: '' })
+      await submitRefund(rest.order, { ...selection, quantities: rest.quantities, amount, restock, reason: '' })
     },
   }
 }
@@ -82,7 +81,7 @@ async function exchangeAfterReturn({ number, M, replace, change }: ShirtSale): P
   await returnItems(number, M)
   const [item] = await listItems(number)
   await replace({ wasReturned: true }, shipped)
-  await change(number, { waived: getReturnedValue(item.order, [[item, 1]]) })
+  await change(number, { waived: getReturnedValue(item.order, [{ item, units: 1 }]) })
 }
 
 /** What orders did to the stock, oldest first, in the form of an SQL result. */
@@ -190,25 +189,22 @@ t.test('a lost M is sent again, and only one comes back', async t => {
 })
 
 t.test('if a replacement is canceled while the M is away, the M is restocked only on request', async t => {
-  for (const restocksUnsure of [false, true]) {
+  for (const restock of [false, true]) {
     const { number, M, replace, readFigures } = await sell()
     await (await openDialog(await replace())).cancel()
     t.strictSame(await readFigures(), figures('5/4/5', 0, '1/0', 0))
-    t.strictSame(await listRows(number), ['1 unsure M'])
+    t.strictSame(await listRows(number), ['1 own M'])
 
-    await refund(number, M, { restocksUnsure })
-    t.strictSame(await readFigures(), figures(restocksUnsure ? '5/5/5' : '5/4/5', 0, '1/1', 30))
+    await refund(number, M, { restock })
+    t.strictSame(await readFigures(), figures(restock ? '5/5/5' : '5/4/5', 0, '1/1', 30))
   }
 })
 
-t.test('if a replacement is canceled once the M is back, recording the return restocks nothing', async t => {
+t.test('if a replacement is canceled once the M is back, its refund is due, and nothing else is restocked', async t => {
   const { number, replace, readFigures } = await sell()
   await (await openDialog(await replace({}, oldIsBack))).cancel()
-  t.strictSame(await readFigures(), figures('5/5/5', 0, '1/0', 0))
-  t.strictSame(await listRows(number), ['1 unrecorded L'])
-
-  await returnItems(number)
   t.strictSame(await readFigures(), figures('5/5/5', 30, '1/1', 0))
+  t.strictSame(await listRows(number), [])
 })
 
 t.test("a full refund in Stripe's Dashboard puts the L on hold", async t => {
@@ -221,13 +217,13 @@ t.test("a full refund in Stripe's Dashboard puts the L on hold", async t => {
   t.equal((await shop.getOrder(replacement)).isReplacementOnHold, true)
 })
 
-t.test('a return or a cancellation through the API restocks the M again, and the items no longer add up', async t => {
+t.test('a return or a cancellation through the API does not restock the M again', async t => {
   for (const isReturn of [true, false]) {
     const { number, M, replace, change, readFigures } = await sell()
     await replace({}, shipped, oldIsBack)
     await change(number, isReturn ? returnOf(M) : canceled)
 
-    t.strictSame(await readFigures(), figures('5/6/4', isReturn ? 30 : 35, '1/1', 0))
+    t.strictSame(await readFigures(), figures('5/5/4', isReturn ? 30 : 35, '1/1', 0))
     t.strictSame(
       (await listItems(number)).map(({ kept }) => kept),
       [-1, 1],
@@ -280,7 +276,7 @@ t.test('with tax and a discount, no cent is lost if the return came first', asyn
   await refund(number, L)
   t.strictSame(await readFigures(), figures('5/4/5', 0, '3/2', 63.47))
   t.equal((await shop.getOrder(number)).waived, undefined)
-  await refund(number, M, { restocksUnsure: true })
+  await refund(number, M)
   t.strictSame(await readFigures(), figures('5/5/5', 0, '3/3', 95.2))
 })
 

@@ -21,7 +21,7 @@ const members = {
   packed: { format: 4, value: false, other: { packed: true } },
   replaces: {
     format: 10,
-    value: { order: 7, items: [{ from: 7, sku: 'Tux', back: 0 }] },
+    value: { order: 1, items: [{ from: 1, sku: 'Tux', back: 0 }] },
     other: { replaces: undefined },
   },
 }
@@ -34,21 +34,22 @@ t.test('the table has every member of the order command', async t => {
 for (const [member, { format, value, other, stored = { [member]: value } }] of Object.entries(members)) {
   t.test(`${member} survives the order's creation, a change, a retry, and a replay`, async t => {
     const { execute, ledger, log } = await createTestShop({ Tux: 9 }, newestFormat)
+    await execute({ type: 'order', key: 'original', lines: [line], packed: true })
     const command = { type: 'order', key: 'order', lines: [line], [member]: value }
 
     const [created] = await execute(command)
     t.hasStrict(created.record, stored, 'createCartOrder and toLoggedOrder keep it')
     t.equal(getMinFormatVersion(ledger.readEntry(created.index)), format, 'getOrderFormat knows it')
 
-    const [changed] = await execute({ type: 'change', key: 'change', number: 1, change: { data: { note: 'x' } } })
+    const [changed] = await execute({ type: 'change', key: 'change', number: 2, change: { data: { note: 'x' } } })
     t.hasStrict(changed.record, stored, 'createChangeEvent keeps it')
 
     const [retried, reused] = await execute(command, { ...command, ...other })
-    t.hasStrict(retried.record, { number: 1, ...stored })
+    t.hasStrict(retried.record, { number: 2, ...stored })
     t.equal(reused.error?.reason, 'KEY_REUSED', 'normalizeOrder compares it')
 
     const replayed = new Ledger(index => log.readLines(index, index), 0)
     for (const cursor = new LineCursor(log.readLines(1, ledger.appliedIndex)); cursor.next(); ) replayed.apply(cursor)
-    t.hasStrict(replayed.readOrder(1), stored)
+    t.hasStrict(replayed.readOrder(2), stored)
   })
 }

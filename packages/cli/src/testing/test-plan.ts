@@ -59,6 +59,7 @@ const quickFiles = [
   'test/repo/manifests.test.ts',
   'test/repo/release-paths.test.ts',
   'test/repo/workflows.test.ts',
+  'test/simulation/exchanges.test.ts',
   'test/simulation/simulation.test.ts',
   'test/store/catch-up.test.ts',
   'test/store/refund-rules.test.ts',

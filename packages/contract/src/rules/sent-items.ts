@@ -1,7 +1,10 @@
 /** Follows each line of an order through its replacements, to tell what the customer has now. */
-import type { OrderDetails, OrderLine } from '../api/order.ts'
+import { BazaarError } from '../api/errors.ts'
+import type { OrderDetails, OrderLine, Replaces } from '../api/order.ts'
 
 type Order = Pick<OrderDetails, 'number' | 'state' | 'packed' | 'replaces'> & { lines: readonly OrderLine[] }
+
+type OldItem = Replaces['items'][number]
 
 /** One line of the original or of a replacement. */
 export interface SentItem<Sender extends Order = Order> {
@@ -11,10 +14,16 @@ export interface SentItem<Sender extends Order = Order> {
   paidLine: OrderLine
   /** The units that the customer has, or that wait in Ship. Negative if replaced units were also returned. */
   kept: number
+  /** The units that were returned, removed, or canceled as this item, and not as one of its replacements. */
+  takenBack: number
   /** The returned units that nothing has replaced yet. */
   returned: number
   /** For a replacement: the returned units that the original's line doesn't count yet. */
   unrecorded: number
+  /** For a replacement: the units that the original's line counts as returned before any replacement has come back. */
+  recordedEarly: number
+  /** For a replacement: the item that it replaces. */
+  old: OldItem | undefined
   /** For a replacement: the old units that are neither back nor written off. */
   away: number
   /** For a replacement: the original's return was recorded first, so its refund was waived for this item. */
@@ -32,41 +41,41 @@ export function listSentItems<Sender extends Order>(
     const follow = (
       order: Sender,
       line: OrderLine,
-      sent: number,
-      away = 0,
+      link?: Link<Sender>,
       isRefundWaived = false,
     ): SentItem<Sender>[] => {
       const next = links.filter(({ from, sku }) => from === order.number && sku === line.name)
       const countReplaced = (afterReturn: boolean) =>
-        next.reduce((sum, link) => sum + (Boolean(link.wasReturned) === afterReturn ? link.sent : 0), 0)
+        next.reduce((sum, { wasReturned = false, sent }) => sum + (wasReturned === afterReturn ? sent : 0), 0)
 
-      const gone = order.state === 'cancelled' ? sent : line.returned
-      const kept = sent - gone - countReplaced(false)
-      const returned = gone - countReplaced(true)
-      const later = next.flatMap(link =>
-        follow(
-          link.order,
-          link.line,
-          link.sent,
-          link.sent - link.back,
-          order === original ? link.wasReturned : isRefundWaived,
-        ),
-      )
-      return [{ order, line, paidLine, kept, returned, unrecorded: 0, away, isRefundWaived }, ...later]
+      // If a replacement's units were exchanged again, neither its cancellation nor its return makes a refund due.
+      const sent = link?.sent ?? line.quantity
+      const unreplaced = sent - countReplaced(false)
+      const canceled = order.state === 'cancelled' ? (link ? unreplaced : sent) : 0
+      const takenBack = Math.max(line.returned, canceled)
+      const kept = unreplaced - takenBack
+      const returned = (link ? Math.min(takenBack, unreplaced) : takenBack) - countReplaced(true)
+
+      const away = link ? sent - link.back : 0
+      const counts = { kept, takenBack, returned, unrecorded: 0, recordedEarly: 0, away }
+      const later = next.flatMap(each => follow(each.order, each.line, each, link ? isRefundWaived : each.wasReturned))
+      return [{ order, line, paidLine, old: link?.old, isRefundWaived, ...counts }, ...later]
     }
 
-    const items = follow(original, paidLine, paidLine.quantity)
+    const items = follow(original, paidLine)
     matchReturns(items)
     return items
   })
 }
+
+type Link<Sender extends Order> = ReturnType<typeof listLinks<Sender>>[number]
 
 function listLinks<Sender extends Order>(order: Sender) {
   return (order.replaces?.items ?? []).map((item, index) => {
     const line = order.lines[index] as OrderLine
     // If a replacement is canceled before it ships, the customer still has the old units that haven't come back.
     const wasStopped = order.state === 'cancelled' && !order.packed
-    return { ...item, order, line, sent: wasStopped ? Math.max(item.back, line.returned) : line.quantity }
+    return { ...item, old: item, order, line, sent: wasStopped ? Math.max(item.back, line.returned) : line.quantity }
   })
 }
 
@@ -77,18 +86,39 @@ export const isAwaitingReturn = (order: Order): boolean => listLinks(order).some
 function matchReturns([own, ...replacements]: SentItem[]): void {
   if (own === undefined || own.order.replaces) return
 
-  let unmatched = own.order.state === 'cancelled' ? own.line.quantity : own.line.returned
   for (const item of replacements.filter(({ isRefundWaived }) => !isRefundWaived)) {
-    const matched = Math.min(unmatched, item.returned)
-    unmatched -= matched
+    const matched = Math.min(own.takenBack, Math.max(0, item.returned))
+    own.takenBack -= matched
     own.kept += matched
     item.returned -= matched
     item.unrecorded = item.returned
   }
+  for (const item of replacements) item.recordedEarly = Math.max(0, -own.kept)
 }
 
 /** How many of the item's units can be replaced. One that still waits in Ship can't. */
 export function countReplaceable({ order, kept, returned }: SentItem, wasReturned = false): number {
   if (wasReturned) return returned
   return order.packed ? kept : 0
+}
+
+/** Throws unless the customer has, or has returned, all the units that a new replacement names. */
+export function assertUnitsReplaceable(
+  original: number,
+  items: readonly SentItem[],
+  lines: readonly (Omit<OldItem, 'back'> & { quantity: number })[],
+): void {
+  const remaining = items.map(item => ({ ...item }))
+  for (const { quantity, from, sku, wasReturned } of lines) {
+    const item = remaining.find(({ order, line }) => order.number === from && line.name === sku)
+    if (item === undefined)
+      throw new BazaarError('INVALID', `order ${from} sent no ${JSON.stringify(sku)} for order ${original}`)
+
+    const left = Math.max(0, countReplaceable(item, wasReturned))
+    if (quantity > left) {
+      const message = `order ${from} has ${left} ${wasReturned ? 'returned' : 'shipped'} ${sku} left to replace`
+      throw new BazaarError('WRONG_STATE', message, { state: item.order.state })
+    }
+    item[wasReturned ? 'returned' : 'kept'] -= quantity
+  }
 }

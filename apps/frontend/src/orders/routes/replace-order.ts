@@ -1,6 +1,6 @@
 import { BazaarError, type Command, dataEnvelope, OrderDetails, ReplacementRequest } from '@bazaar/contract'
 import { getReplacementReference, isReplaceable } from '@bazaar/contract/rules/replacements'
-import { countReplaceable, listSentItems } from '@bazaar/contract/rules/sent-items'
+import { assertUnitsReplaceable, listSentItems } from '@bazaar/contract/rules/sent-items'
 import { KeyHeaders } from '../../http/idempotency-key.ts'
 import type { PublicApp } from '../../http/public-app.ts'
 import { writeErrors } from '../../http/route-options.ts'
@@ -51,7 +51,7 @@ export function registerReplaceOrderRoute(app: PublicApp, deps: OrderRouteDeps):
   )
 }
 
-async function assertReplaceable(number: number, lines: Lines, { queries, buyers, store }: OrderRouteDeps) {
+async function assertReplaceable(number: number, lines: Lines, { queries, buyers, store, cache }: OrderRouteDeps) {
   const original = await requireOrder(queries, number)
   if (!isReplaceable(original, (await buyers.get(number))?.buyer)) {
     const rule =
@@ -59,23 +59,16 @@ async function assertReplaceable(number: number, lines: Lines, { queries, buyers
     throw new BazaarError('WRONG_STATE', `order ${number} can't be replaced: ${rule}`, { state: original.state })
   }
 
-  const items = listSentItems(original, await listReplacements(queries, original))
-  const withoutShipping = (await store.readSkusWithoutShipping?.()) ?? []
+  // The leader checks this too, unless it runs version 1.9.
+  assertUnitsReplaceable(number, listSentItems(original, await listReplacements(queries, original)), lines)
 
-  for (const { name, quantity, from, sku, wasReturned } of lines) {
-    const item = items.find(({ order, line }) => order.number === from && line.name === sku)
-    if (item === undefined)
-      throw new BazaarError('INVALID', `order ${from} sent no ${JSON.stringify(sku)} for order ${number}`)
-    if (withoutShipping.includes(sku) || withoutShipping.includes(name)) {
+  const withoutShipping = (await store.readSkusWithoutShipping?.()) ?? []
+  for (const { name, sku } of withoutShipping.length > 0 ? lines : []) {
+    // A client may name the product by its title.
+    const product = await cache.getProduct(name)
+    if (withoutShipping.includes(sku) || withoutShipping.includes(product?.name ?? name)) {
       throw new BazaarError('INVALID', 'lines must have only items that need shipping')
     }
-
-    const left = Math.max(0, countReplaceable(item, wasReturned))
-    if (quantity > left) {
-      const message = `order ${from} has ${left} ${wasReturned ? 'returned' : 'shipped'} ${sku} left to replace`
-      throw new BazaarError('WRONG_STATE', message, { state: item.order.state })
-    }
-    item[wasReturned ? 'returned' : 'kept'] -= quantity
   }
 }
 

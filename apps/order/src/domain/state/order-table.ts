@@ -261,6 +261,17 @@ export class OrderTable {
     return history
   }
 
+  /** All of an order's `order` entries, newest first. */
+  readOrderEntries(number: number): (LogEntry & OrderLogEvent)[] {
+    const entries = []
+    let entry = this.#readLastEntry(number)
+    while (entry?.type === 'order') {
+      entries.push(entry)
+      entry = entry.before === undefined ? null : this.readEntry(entry.before)
+    }
+    return entries
+  }
+
   getOrderState(number: number): OrderState | null {
     const row = this.#getRow(number)
     return row < 0 ? null : (orderStates[this.#states.at(row)] as OrderState)

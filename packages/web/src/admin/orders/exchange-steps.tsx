@@ -1,5 +1,7 @@
 /** An exchange or its refund takes several requests. These notices say what is left to do. */
+
 import type { OrderDetails } from '@bazaar/contract'
+import { getReturnedValue } from '@bazaar/contract/rules/exchange-refunds'
 import { sumAmounts } from '@bazaar/contract/rules/money'
 import { t } from '../../shared/i18n.ts'
 import { formatCurrency } from '../state/format.ts'
@@ -11,7 +13,7 @@ import type { OrderControls } from './order-actions.tsx'
 import { getLineTitle } from './order-helpers.ts'
 import { waiveRefund } from './order-updates.ts'
 import { getOutstandingRefund } from './refund-plan.ts'
-import { getReturnedValue, type Item, isRoundingError, restockOldUnit } from './replacements.ts'
+import { type Item, isRoundingError, restockOldUnit } from './replacements.ts'
 import { recordReturn } from './return-plan.ts'
 
 type Step = { text: string; action?: [label: string, run: () => Promise<unknown>]; isNeutral?: boolean }
@@ -34,13 +36,12 @@ export function ExchangeSteps({ order, items, controls }: Props) {
 }
 
 function listItemSteps(shown: OrderDetails, item: Item, items: readonly Item[]): Step[] {
-  const { order, line, paidLine, kept, away, unrecorded } = item
+  const { order, line, paidLine, kept, old, away, unrecorded } = item
   const product = getLineTitle(line)
   if (kept < 0)
     return [{ text: t('{product} was both replaced and returned, so its stock may be wrong. Count it.', { product }) }]
 
   const steps: Step[] = []
-  const old = order.replaces?.items[order.lines.indexOf(line)]
   const mayBeRestocked = items.some(other => other.paidLine === paidLine && other.kept < 0)
   if (old && away > 0 && !mayBeRestocked && (!shown.replaces || shown.number === order.number)) {
     const text = t('Replaced, and not back in stock: {units} × {product}', {
@@ -67,7 +68,7 @@ function listMoneySteps(order: OrderDetails, items: readonly Item[]): Step[] {
 
   const keptValue = getReturnedValue(
     order,
-    waived.map(item => [item, item.kept]),
+    waived.map(item => ({ item, units: item.kept })),
   )
   const unwaived = sumAmounts([keptValue, -(order.waived ?? 0)])
   if (isRoundingError(unwaived)) return []

@@ -1,4 +1,5 @@
 import type { OrderDetails, OrderLine } from '@bazaar/contract'
+import { getReturnedValue } from '@bazaar/contract/rules/exchange-refunds'
 import { sumAmounts } from '@bazaar/contract/rules/money'
 import { countReplaceable } from '@bazaar/contract/rules/sent-items'
 import { useState } from 'preact/hooks'
@@ -24,7 +25,7 @@ import { assertSameVersion, updateOrderIfUnchanged } from './order-updates.ts'
 import { loadSkusWithoutShipping, needsShipping } from './parcel-contents.ts'
 import { getOutstandingRefund } from './refund-plan.ts'
 import { ReplacementList, useReplacements } from './replacement-links.tsx'
-import { canReplace, getPaidOrderNumber, getReturnedValue, type Item } from './replacements.ts'
+import { canReplace, getPaidOrderNumber, type Item } from './replacements.ts'
 import { EarlierRefunds } from './stripe-check.tsx'
 
 type Variant = { name: string; label: string }
@@ -73,7 +74,7 @@ export function ReplacementDialog({ state }: { state: DialogState }) {
   const returned = chosen.filter(({ item, wasReturned }) => wasReturned && item.unrecorded === 0)
   const returnedValue = getReturnedValue(
     original,
-    returned.map(({ item, quantity }) => [item, quantity]),
+    returned.map(({ item, quantity }) => ({ item, units: quantity })),
   )
   const waivedAmount = Math.min(returnedValue, getOutstandingRefund(original))
 

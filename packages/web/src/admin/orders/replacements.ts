@@ -1,7 +1,6 @@
 /** A replacement is a new order at no charge. The original order keeps the money. */
 import type { OrderDetails, OrderWithBuyer } from '@bazaar/contract'
 import { maxOrdersPerPage } from '@bazaar/contract/api/limits'
-import { calculateReturnedValue, roundUpRefund, sumAmounts } from '@bazaar/contract/rules/money'
 import { getReplacedNumber, getReplacementReference, isReplaceable } from '@bazaar/contract/rules/replacements'
 import type { SentItem } from '@bazaar/contract/rules/sent-items'
 import { apiGetAll } from '../../shared/api.ts'
@@ -9,7 +8,6 @@ import { getShopDecimals } from '../state/format.ts'
 import { cacheFetchedOrders, getCachedOriginal } from './order-cache.ts'
 import { updateOrderIfUnchanged } from './order-updates.ts'
 import { needsShipping } from './parcel-contents.ts'
-import { withReturns } from './refund-plan.ts'
 
 export type Item = SentItem<OrderDetails>
 
@@ -28,18 +26,6 @@ export async function loadReplacements(original: number): Promise<OrderWithBuyer
   const replacements = orders.filter(order => getReplacedNumber(order) === original)
   if (replacements.length > 0) cacheFetchedOrders(replacements)
   return replacements
-}
-
-/** What the customer paid for units whose return the original already counts, with their tax and discount. */
-export function getReturnedValue(original: OrderDetails, returned: readonly (readonly [Item, number])[]): number {
-  const before = returned.reduce(
-    (order, [{ paidLine }, units]) => withReturns(order, new Map([[paidLine.name, -units]])),
-    original,
-  )
-  return roundUpRefund(
-    sumAmounts([calculateReturnedValue(original), -calculateReturnedValue(before)]),
-    original.payment,
-  )
 }
 
 /** After another return, the same item's share of a discount may differ by a cent. */

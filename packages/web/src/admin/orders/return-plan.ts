@@ -1,61 +1,38 @@
 /** Takes back what the customer has, which after an exchange isn't what they ordered. */
+
 import type { OrderDetails } from '@bazaar/contract'
-import { sumAmounts, sumIssuedRefunds } from '@bazaar/contract/rules/money'
+import { countNewReturns } from '@bazaar/contract/rules/exchange-refunds'
+import { sumIssuedRefunds } from '@bazaar/contract/rules/money'
 import { listSentItems } from '@bazaar/contract/rules/sent-items'
 import { ApiRequestError } from '../../shared/api.ts'
 import { loadOrder } from './order-cache.ts'
 import { assertSameVersion, updateOrderIfUnchanged } from './order-updates.ts'
 import { createReturnChange, type Quantities, selectAllItems, withReturns } from './refund-plan.ts'
-import { getPaidOrderNumber, getReturnedValue, type Item, isRoundingError, loadReplacements } from './replacements.ts'
+import { getPaidOrderNumber, type Item, loadReplacements } from './replacements.ts'
 
 export interface ReturnRow {
   id: string
   item: Item
   units: number
-  /**
-   * - `own`: an item that this order sent.
-   * - `unsure`: an own item whose replacement was returned or canceled, so the customer may not have it.
-   * - `exchanged`: an item that a replacement sent.
-   * - `unrecorded`: an exchanged item that is back, but that the original doesn't count as returned yet.
-   */
-  kind: 'own' | 'unsure' | 'exchanged' | 'unrecorded'
+  /** Whether this order sent the item, or one of its replacements did. */
+  kind: 'own' | 'exchanged'
 }
 
 export function listReturnRows(order: OrderDetails, replacements: readonly OrderDetails[]): ReturnRow[] {
   const items = order.state === 'placed' ? listSentItems(order, replacements) : []
-  const undone = items.filter(
-    item => item.order !== order && (item.order.state === 'cancelled' || item.line.returned > 0),
-  )
 
-  const toRow = (item: Item, kind: ReturnRow['kind'], units: number): ReturnRow[] =>
-    units > 0 ? [{ id: `${kind} ${item.order.number} ${item.line.name}`, item, units, kind }] : []
-
-  return items.flatMap(item => {
-    if (item.order === order)
-      return toRow(item, undone.some(({ paidLine }) => paidLine === item.line) ? 'unsure' : 'own', item.kept)
+  return items.flatMap((item): ReturnRow[] => {
+    const kind = item.order === order ? 'own' : 'exchanged'
     // A replacement takes back only its own items. Later ones go through the original, which has the money.
-    return order.replaces ? [] : [...toRow(item, 'exchanged', item.kept), ...toRow(item, 'unrecorded', item.unrecorded)]
+    if (item.kept <= 0 || (kind === 'exchanged' && order.replaces)) return []
+    return [{ id: `${item.order.number} ${item.line.name}`, item, units: item.kept, kind }]
   })
 }
 
 /** The units that these rows add to the order's own returns, by SKU. */
 export function toQuantities(order: OrderDetails, rows: readonly ReturnRow[]): Quantities {
-  const quantities = new Map<string, number>()
-  for (const { item, units } of rows) {
-    const { name } = item.paidLine
-    const left = selectAllItems(order).get(name)
-    if (left && !item.isRefundWaived) quantities.set(name, Math.min(left, (quantities.get(name) ?? 0) + units))
-  }
-  return quantities
-}
-
-/** The order once the refund that was waived for these rows is due again. */
-export function withoutWaiver(order: OrderDetails, rows: readonly ReturnRow[]): OrderDetails {
-  const waived = rows.filter(({ item }) => item.isRefundWaived).map(({ item, units }) => [item, units] as const)
-  if (waived.length === 0 || !order.waived) return order
-
-  const rest = sumAmounts([order.waived, -getReturnedValue(order, waived)])
-  return { ...order, waived: rest < 0 || isRoundingError(rest) ? 0 : rest }
+  const quantities = order.lines.map(line => [line.name, countNewReturns(line, rows)] as const)
+  return new Map(quantities.filter(([, units]) => units > 0))
 }
 
 export interface ReturnChoice {
@@ -63,16 +40,15 @@ export interface ReturnChoice {
   readonly rows: readonly ReturnRow[]
   readonly picked: readonly ReturnRow[]
   readonly restock: boolean
-  readonly restocksUnsure: boolean
 }
 
 /**
- * Records the return of everything that a replacement affects: first on the replacement, for the stock, and then on
- * the original, for the money. Returns the updated order, and the units that are left for an ordinary return.
+ * Returns each exchanged item on the replacement that sent it, which also makes its refund due. Resolves to the updated
+ * order, and the units that are left for an ordinary return.
  */
 export async function returnReplacedItems(
   seen: OrderDetails,
-  { rows, picked, restock, restocksUnsure }: ReturnChoice,
+  { rows, picked, restock }: ReturnChoice,
 ): Promise<{ order: OrderDetails; quantities: Quantities }> {
   // Someone may have exchanged an item since the dialog opened.
   const needsCheck = picked.some(({ kind }) => seen.packed || kind === 'exchanged')
@@ -80,12 +56,7 @@ export async function returnReplacedItems(
   if (needsCheck && describeRows(listReturnRows(seen, replacements)) !== describeRows(rows))
     throw new ApiRequestError('CHANGED', '')
 
-  const {
-    own = [],
-    unsure = [],
-    exchanged = [],
-    unrecorded = [],
-  } = Object.fromEntries(Map.groupBy(picked, ({ kind }) => kind))
+  const { own = [], exchanged = [] } = Object.fromEntries(Map.groupBy(picked, ({ kind }) => kind))
   if (exchanged.length > 0) assertSameVersion(seen, await loadOrder(seen.number))
 
   for (const replacement of replacements) {
@@ -95,20 +66,8 @@ export async function returnReplacedItems(
     await recordReturn(replacement, quantities, restock || !replacement.packed)
   }
 
-  const { waived } = withoutWaiver(seen, exchanged)
-  let order = waived === seen.waived ? seen : await updateOrderIfUnchanged(seen, { waived })
-  let expected = seen
-  for (const [group, restocks] of [
-    [[...exchanged, ...unrecorded], false],
-    [unsure, restocksUnsure],
-  ] as const) {
-    assertSameReturns(expected, order)
-    const quantities = toQuantities(order, group)
-    expected = withReturns(expected, quantities)
-    order = await recordReturn(order, quantities, restocks)
-  }
-
-  assertSameReturns(expected, order)
+  const order = exchanged.length > 0 ? await loadOrder(seen.number) : seen
+  assertSameReturns(withReturns(seen, toQuantities(seen, exchanged)), order)
   return { order, quantities: toQuantities(order, own) }
 }
 

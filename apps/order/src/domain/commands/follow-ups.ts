@@ -1,0 +1,102 @@
+/** A return or a cancellation on one order of an exchange may need changes to the other orders. */
+import {
+  type Command,
+  getOrderPayment,
+  type LoggedOrder,
+  type OrderChange,
+  parseScopedKey,
+  toScopedKey,
+} from '@bazaar/contract'
+import { countNewReturns, withoutWaiver } from '@bazaar/contract/rules/exchange-refunds'
+import type { Batch, Decision, OrderEntry } from './batch.ts'
+import { countReceived, listReplacingItems, type TracedItem, traceItems } from './exchanges.ts'
+
+type ChangeCommand = Command & { type: 'change' }
+type FollowUp = Pick<ChangeCommand, 'number' | 'change'>
+
+/** An item before and after the command's entry. */
+type ItemChange = { readonly before: TracedItem; readonly after: TracedItem }
+
+/**
+ * The further commands that a logged change leads to. They depend only on the log up to its entry, so a retry plans the
+ * same ones, and adds those that a failover has lost. Once something else has changed a linked order, there are none.
+ */
+export function planFollowUps(batch: Batch, { key, change }: ChangeCommand, order: LoggedOrder): ChangeCommand[] {
+  const takesBack = change.state === 'cancelled' || change.lines?.[0]?.returned !== undefined
+  if (!takesBack || order.packed === undefined) return []
+
+  const entries = batch.listExchangeEntries(order.replaces?.order ?? order.number)
+  const position = entries.findIndex(entry => entry.key === key)
+  const isOutdated = entries.slice(position + 1).some((entry, index) => entry.key !== getFollowUpKey(key, index))
+  if (position < 0 || isOutdated) return []
+
+  const items = traceItems(entries.slice(0, position + 1))
+  const changes = traceItems(entries.slice(0, position)).map((before, index) => ({
+    before,
+    after: items[index] as TracedItem,
+  }))
+  const followUps = [
+    ...(change.updateOriginal ? planRefundDue(changes) : []),
+    ...(change.restock === false ? [] : planOldItemsBack(changes, entries[position] as OrderEntry)),
+  ]
+  return followUps.map((followUp, index) => ({ type: 'change', key: getFollowUpKey(key, index), ...followUp }))
+}
+
+/** It names the same token as the command's key. A client's key has no space, so it can't be the same. */
+function getFollowUpKey(commandKey: string, index: number): string {
+  const { by, key } = parseScopedKey(commandKey)
+  return toScopedKey(by, `+${index + 1} ${key}`)
+}
+
+/** What a replacement has just taken back is no longer waived on the original, or is returned there too. */
+function planRefundDue(changes: readonly ItemChange[]): FollowUp[] {
+  const original = changes[0]?.before.order
+  if (original === undefined) return []
+
+  const rows = changes
+    .map(({ before, after }) => ({ item: before, units: countReceived(after) - countReceived(before) }))
+    .filter(({ item, units }) => item.old !== undefined && units > 0)
+
+  const { waived } = withoutWaiver({ ...original, payment: getOrderPayment(original) }, rows)
+  const lines = original.lines.flatMap(line => {
+    const units = original.state === 'placed' ? countNewReturns(line, rows) : 0
+    return units > 0 ? { name: line.name, returned: line.returned + units } : []
+  })
+
+  const originalChanges: OrderChange[] = []
+  if (waived !== original.waived) originalChanges.push({ waived })
+  if (lines.length > 0) originalChanges.push({ lines, restock: false })
+  return originalChanges.map(change => ({ number: original.number, change }))
+}
+
+/** If a client restocks units that were replaced but are still away, then those old items are back. */
+function planOldItemsBack(changes: readonly ItemChange[], entry: OrderEntry): FollowUp[] {
+  const items = changes.map(({ after }) => after)
+  const totalsByOrder = new Map<number, number[]>()
+
+  for (const { before, after } of changes.filter(({ after }) => after.order.number === entry.number)) {
+    const withheld = entry.broken?.[after.order.lines.indexOf(after.line)] ?? 0
+    let left = Math.min(withheld, Math.min(0, before.kept) - after.kept)
+
+    for (const { order, line, old, away } of listReplacingItems(items, after)) {
+      const units = Math.min(left, away)
+      if (units <= 0) continue
+
+      const totals = totalsByOrder.get(order.number) ?? order.lines.map(() => 0)
+      totalsByOrder.set(order.number, totals.with(order.lines.indexOf(line), (old?.back ?? 0) + units))
+      left -= units
+    }
+  }
+  return [...totalsByOrder].map(([number, back]) => ({ number, change: { back } }))
+}
+
+/** The result keeps the command's order. It needs the last index and all products, or frontends cache stale stock. */
+export function mergeDecisions(decision: Decision, followUp: Decision): Decision {
+  if (!('result' in decision) || followUp.type !== 'accept') return decision
+
+  const changed = [...(decision.result.products ?? []), ...(followUp.result.products ?? [])]
+  const products = [...new Map(changed.map(product => [product.name, product])).values()]
+  const result = { ...decision.result, index: followUp.result.index, products }
+  if (decision.type === 'confirm') return { ...followUp, result }
+  return { ...decision, followUps: [...(decision.followUps ?? []), followUp.payload], result }
+}
