@@ -39,7 +39,7 @@ t.test('a withdrawal holds an order, even against a packer who read it before', 
   )
   t.hasStrict(response, { status: 412, error: { reason: 'CHANGED' } })
 
-  const counts = await store.requestOrThrow('GET', '/page/order-counts')
+  const { skusHash: _, ...counts } = await store.requestOrThrow('GET', '/page/order-counts')
   t.strictSame(counts, { toShip: 2, onHold: 1, unpaid: 0, owed: 0, abandoned: 1, skusWithoutShipping: [] })
   t.equal((await store.requestOrThrow('GET', '/orders?abandoned=false')).length, 3)
 })

@@ -35,6 +35,7 @@ const permissionsTable = `
   GET    /page/changes                        o s r a
   GET    /page/products                       o s r a
   GET    /page/order-counts                   o     a
+  GET    /page/reserved-skus                  o     a
   GET    /page/processes                            a
   POST   /page/processes/order-1/kill               a
   GET    /docs                          -     o s r a

@@ -107,6 +107,14 @@ t.test('what needs shipping follows the newest response that says so', async t =
   t.strictSame(getParcelLines(createOrder({ lines })), [{ name: 'MUG', title: 'Mug', units: 3 }])
 })
 
+t.test('the tab says which SKUs without shipping it has, and keeps them while the server omits them', async t => {
+  const { requests } = mockApi({ data: { skusWithoutShipping: ['D'], skusHash: 'of-D' } }, { data: {} }, { data: {} })
+  for (let round = 0; round < 3; round++) await loadSkusWithoutShipping()
+
+  t.strictSame(requests.slice(1).flat(), Array(2).fill('GET /page/order-counts?skusHash=of-D'))
+  t.equal(needsShipping('D'), false)
+})
+
 t.test('archiving a SKU that someone else has archived is no error, unlike any other failure', async t => {
   mockApi({}, createFailure('PRODUCT_NOT_FOUND', {}, 404), createFailure('FORBIDDEN', {}, 403))
   t.strictSame([await archiveIfActive(mug), await archiveIfActive(mug)], [true, false])

@@ -4,7 +4,16 @@ import type { onSendAsyncHookHandler } from 'fastify'
 import fastifyPlugin from 'fastify-plugin'
 
 /** What the admin polls because it can change without a log entry, or doesn't change with most entries. */
-const polledRoutes = ['/alerts', '/backups', '/listings', '/orders/:number/emails', '/sessions', '/store', '/tokens']
+const polledRoutes = [
+  '/alerts',
+  '/backups',
+  '/listings',
+  '/orders/:number/emails',
+  '/page/reserved-skus',
+  '/sessions',
+  '/store',
+  '/tokens',
+]
 
 /** The server's time in `GET /store`, which doesn't count as a change. */
 const timePattern = /"now":\d+/

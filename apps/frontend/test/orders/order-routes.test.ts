@@ -559,3 +559,16 @@ tap.test('the admin looks up many orders with one request, and gets them as from
     t.match(error.message, 'up to 250 order numbers, separated by commas')
   }
 })
+
+tap.test('the admin learns which SKUs are reserved, also from the second page of reservations', async t => {
+  const { owner, cluster } = await setUpShop(t)
+  const listReserved = async () => (await owner.get('/page/reserved-skus')).json().data
+  await cluster.shop.execute({ type: 'product', key: 'seed:Pin', name: 'Pin', price: 1, quantity: 1000 })
+  await owner.post('/orders', { lines: [{ name: 'Tux', quantity: 1 }] })
+  t.strictSame(await listReserved(), [])
+
+  const reserve = (name: string) => owner.post('/orders', { lines: [{ name, quantity: 1 }], hold: 900 })
+  await Promise.all(Array.from({ length: 1000 }, () => reserve('Pin')))
+  await reserve('Kite')
+  t.strictSame(await listReserved(), ['Pin', 'Kite'])
+})

@@ -55,6 +55,10 @@ export const OrderLookupQuery = Type.Object({
 
 export type OrderLookupQuery = Static<typeof OrderLookupQuery>
 
+export const OrderCountsQuery = Type.Object({ skusHash: Type.Optional(Type.String()) })
+
+export type OrderCountsQuery = Static<typeof OrderCountsQuery>
+
 export const OrderListPage = Type.Object({
   data: member(
     Type.Array(OrderWithBuyer),

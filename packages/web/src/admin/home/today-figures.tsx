@@ -1,14 +1,14 @@
 import type { Sales } from '@bazaar/client'
 import { callsTaxVat } from '@bazaar/contract/store/region'
 import { resolveTaxNote } from '@bazaar/contract/store/tax-note'
-import { apiGet } from '../../shared/api.ts'
 import { dayMs } from '../../shared/clock.ts'
 import { t } from '../../shared/i18n.ts'
 import { shipCount } from '../frame/navigation.tsx'
 import { ordersToShip } from '../orders/order-cache.ts'
 import { lowStockDays } from '../products/availability.ts'
-import { countLowStock, fetchUnitsSold } from '../products/low-stock.ts'
+import { countLowStock, createUnitsSoldLoader } from '../products/low-stock.ts'
 import { groupByListing } from '../products/store-order.ts'
+import { createReportLoader } from '../sales/report-loader.ts'
 import { parcelOrders, pickupOrders, shippableOrders } from '../shipping/ship-orders.ts'
 import { formatCurrency, formatInteger, toShopDate } from '../state/format.ts'
 import { listingsBySku } from '../state/listing-state.ts'
@@ -26,8 +26,8 @@ const unknown = '–'
 export function TodayFigures() {
   const date = today.value
   const hasOrders = userCan('orders')
-  const sales = useCurrentData(() => apiGet(`/sales?from=${date}&to=${date}&payments`), [date])
-  const unitsSold = useCurrentData(fetchUnitsSold, [date])
+  const sales = useCurrentData(createReportLoader([date, date]), [date])
+  const unitsSold = useCurrentData(createUnitsSoldLoader(), [date])
 
   // Staff who only manage stock get only that figure.
   const isStockOnly = userCan('stock') && !hasOrders

@@ -2,7 +2,7 @@
 import type { OrderCounts, OrderWithBuyer } from '@bazaar/contract'
 import { needsParcel } from '@bazaar/products'
 import { signal } from '@preact/signals'
-import { apiPoll } from '../../shared/api.ts'
+import { apiGet } from '../../shared/api.ts'
 import { getUnreturnedLines, type UnreturnedLine } from '../orders/order-helpers.ts'
 import { reloadOnChange } from '../state/changes.ts'
 import { userCan } from '../state/shop-info.ts'
@@ -22,6 +22,9 @@ export const hasParcel = (order: OrderWithBuyer): boolean => needsParcel(order, 
 let startedLoads = 0
 let latestAppliedLoad = 0
 
+/** The server sends the SKUs only if they no longer have this hash. */
+let knownSkusHash = ''
+
 export async function loadSkusWithoutShipping(): Promise<void> {
   if (userCan('orders')) await loadOrderCounts()
 }
@@ -29,11 +32,13 @@ export async function loadSkusWithoutShipping(): Promise<void> {
 /** The same response names the SKUs without shipping, so this also updates `needsShipping`. */
 export async function loadOrderCounts(): Promise<OrderCounts> {
   const load = ++startedLoads
-  const { skusWithoutShipping: skus, ...counts } = (await apiPoll('/page/order-counts')).data
+  const { data } = await apiGet(`/page/order-counts?skusHash=${knownSkusHash}`)
+  const { skusWithoutShipping: skus, skusHash = '', ...counts } = data
 
   // Neither a slow response nor one from an older release may replace what is known.
   if (load < latestAppliedLoad || skus === undefined) return counts
   latestAppliedLoad = load
+  knownSkusHash = skusHash
 
   const known = skusWithoutShipping.peek()
   const isUnchanged = skus.length === known.size && skus.every(sku => known.has(sku))

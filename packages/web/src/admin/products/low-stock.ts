@@ -1,20 +1,19 @@
 import type { Product } from '@bazaar/contract'
-import { toLocalDate } from '@bazaar/contract/util/days'
+import { addDays } from '@bazaar/contract/util/days'
 import { estimateDaysOfStock, salesLookbackDays } from '@bazaar/products'
-import { apiGet } from '../../shared/api.ts'
-import { dayMs, serverNow } from '../../shared/clock.ts'
-import { shopTimeZone } from '../state/time-zone.ts'
+import { createReportLoader, fetchSalesWithoutPayments } from '../sales/report-loader.ts'
+import { today } from '../state/time-zone.ts'
 import { lowStockDays } from './availability.ts'
 import type { ProductGroup } from './store-order.ts'
 
 /** The recent sales, by SKU. */
 type UnitsSold = ReadonlyMap<string, number>
 
-export async function fetchUnitsSold(): Promise<UnitsSold> {
-  const from = toLocalDate(serverNow.peek() - salesLookbackDays * dayMs, shopTimeZone.peek())
-  const to = toLocalDate(serverNow.peek(), shopTimeZone.peek())
-  const { data } = await apiGet(`/sales?from=${from}&to=${to}`)
-  return new Map(data.map(({ name, sold }) => [name, sold]))
+/** Returns a function that loads the recent sales. Calling it again reads only today's. */
+export function createUnitsSoldLoader(): () => Promise<UnitsSold> {
+  const date = today.peek()
+  const loadReport = createReportLoader([addDays(date, -salesLookbackDays), date], fetchSalesWithoutPayments)
+  return async () => new Map((await loadReport()).data.map(({ name, sold }) => [name, sold]))
 }
 
 /** Counts the products with a SKU that will soon sell out. Few units alone don't count, as many items are one-offs. */

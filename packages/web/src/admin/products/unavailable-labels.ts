@@ -1,7 +1,7 @@
 import type { Product } from '@bazaar/contract'
 import { useEffect, useState } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
-import { fetchReservedOrders } from '../orders/open-orders.ts'
+import { fetchReservedSkus } from '../orders/open-orders.ts'
 import { reloadOnChange } from '../state/changes.ts'
 import { userCan } from '../state/shop-info.ts'
 
@@ -22,8 +22,7 @@ export function useUnavailableLabels(products: readonly Product[]): ReadonlyMap<
 
     let isCurrent = true
     const stop = reloadOnChange(minReloadIntervalMs, async () => {
-      const lines = (await fetchReservedOrders()).flatMap(order => order.lines)
-      const reserved = new Set(lines.filter(({ quantity }) => quantity > 0).map(({ name }) => name))
+      const reserved = new Set(await fetchReservedSkus())
       if (isCurrent) setLabels(new Map(names.map(name => [name, reserved.has(name) ? t('Reserved') : t('Sold out')])))
     })
 

@@ -1,7 +1,6 @@
 import { useEffect, useState } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
 import { fetchOpenOrders } from '../orders/open-orders.ts'
-import { getUnreturnedLines } from '../orders/order-helpers.ts'
 import { reloadOnChange } from '../state/changes.ts'
 import { buildHref } from '../state/router.ts'
 
@@ -15,9 +14,8 @@ export function ShortageAdvice({ names }: { names: readonly string[] }) {
   useEffect(
     () =>
       reloadOnChange(minReloadIntervalMs, async () => {
-        const orders = await fetchOpenOrders()
-        const rivals = orders.filter(order => getUnreturnedLines(order).some(({ name }) => names.includes(name)))
-        setOrderNumbers(rivals.slice(-maxListedOrders).map(({ number }) => number))
+        const rivals = await fetchOpenOrders(names, maxListedOrders)
+        setOrderNumbers(rivals.map(({ number }) => number))
       }),
     [names.join('\n')],
   )

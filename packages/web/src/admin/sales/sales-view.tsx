@@ -14,11 +14,12 @@ import { downloadCsv } from '../ui/download.ts'
 import { EmptyState, type Figure, Figures, Notice, PageHeader } from '../ui/layout.tsx'
 import { describeRangeProblem, formatDateRange, type Period, parsePeriod } from './period.ts'
 import { PeriodPicker } from './period-picker.tsx'
+import { fetchSalesReport, fetchSalesWithoutPayments } from './report-loader.ts'
 import { PaymentMethods, SalesSummary } from './sales-breakdown.tsx'
 import { SalesByProduct } from './sales-by-product.tsx'
 import { SalesChart } from './sales-chart.tsx'
 import { getNetSales, sumPayments } from './sales-report.ts'
-import { fetchSalesReport, fetchSalesWithoutPayments, useSalesReport } from './use-sales-report.ts'
+import { useSalesReport } from './use-sales-report.ts'
 
 export function SalesView() {
   const period = parsePeriod(route.value.itemId)
