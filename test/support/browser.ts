@@ -35,6 +35,19 @@ export async function openPage(
   url: string,
   options: BrowserContextOptions = {},
 ): Promise<Page> {
+  const page = await createPage(t, browser, options)
+  await page.goto(url)
+  await page.getByRole('navigation').first().waitFor()
+
+  return page
+}
+
+/** Like `openPage`, but the page is still blank. */
+export async function createPage(
+  t: Pick<Test, 'teardown'>,
+  browser: Browser,
+  options: BrowserContextOptions = {},
+): Promise<Page> {
   const context = await browser.newContext({ reducedMotion: 'reduce', ...options })
   context.setDefaultTimeout(browserTimeoutMs)
   t.teardown(() => context.close())
@@ -46,9 +59,6 @@ export async function openPage(
       browserErrors.push(message.text())
     }
   })
-
-  await page.goto(url)
-  await page.getByRole('navigation').first().waitFor()
 
   return page
 }
