@@ -418,3 +418,20 @@ t.test('a backup asks 40 times for records that are up to date', async t => {
   t.equal((await copyAfter(39)).index, 2)
   await t.rejects(copyAfter(40), { reason: 'NO_QUORUM', message: /no replica sent the shop's settings/ })
 })
+
+t.test("a backup that no leader can confirm names a full disk if that's the cause", async t => {
+  const { timeout } = AbortSignal
+  t.intercept(AbortSignal, 'timeout', { value: (ms: number) => (ms === 10_000 ? AbortSignal.abort() : timeout(ms)) })
+  const directory = createTempDirectory()
+  const backUp = (status: object) => {
+    const replica = { status: async () => ({ role: 'follower', term: 1, leader: null, ...status }) }
+    return writeBackup(directory, new Map([['order-1', replica as never]]), async () => {})
+  }
+
+  const message = `order-1 can't confirm the last orders: the disk of ${directory} is full; free up some space, and try again`
+  await t.rejects(backUp({ diskFull: true }), { message })
+  await t.rejects(backUp({ diskFull: true, trouble: 'the database is read-only' }), {
+    message: /: the database is read/,
+  })
+  await t.rejects(backUp({ diskFull: false }), { message: 'no leader was elected within 10000 ms' })
+})

@@ -26,7 +26,7 @@ export const localFileStorage: FileStorage = {
   async create(path, content, mode) {
     // Remove any old file or symlink first, so that the write creates a new file and never follows a link.
     await rm(path, { force: true })
-    await writeFile(path, content, { mode, flush: true, flag: 'wx' })
+    await writeFile(path, content, { mode, flush: true, flag: 'wx' }).catch(error => rethrowWithPath(error, path))
     await chownToDirectoryOwner(path)
   },
   async rename(from, to) {
@@ -87,10 +87,10 @@ export function pathExists(path: string): boolean {
   }
 }
 
-/** Rethrows a file error with the path in its message. Node omits the path if a file can be opened but not read. */
+/** Rethrows a file error with the path in its message. Node omits the path once the file is open, as for a full disk. */
 function rethrowWithPath(error: NodeJS.ErrnoException, path: string): never {
   if (error.path !== undefined) throw error
-  throw Object.assign(new Error(`${error.message} ${path}`, { cause: error }), { code: error.code })
+  throw Object.assign(error, { message: `${error.message} ${path}` })
 }
 
 /** Reads a small JSON file, or returns `fallback` if it's missing. Errors never quote the file: it may hold secrets. */

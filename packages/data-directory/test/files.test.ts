@@ -1,5 +1,7 @@
 import { once } from 'node:events'
 import { readdirSync, readFileSync, statSync, symlinkSync, utimesSync, watch, writeFileSync } from 'node:fs'
+import fs from 'node:fs/promises'
+import { syncBuiltinESMExports } from 'node:module'
 import { join } from 'node:path'
 import { maxTokens, ownerTokenName } from '@bazaar/contract'
 import t from 'tap'
@@ -278,4 +280,19 @@ t.test('hashes keep their stored format, and each encryption with a token has it
 
   const stored = Buffer.from('9VqCoZ1NsbvhGXE11Phh5V6QPCc4vUh+dS0KUrb3xkEVxzhyg3eomiNrjJ2C2tYNiT8=', 'base64')
   t.equal(String(await decryptWithToken('token', stored, 'a')), 'secret')
+})
+
+t.test('the error for a full disk names the file', async t => {
+  const directory = createTempDirectory()
+  const error = Object.assign(new Error('ENOSPC: no space left on device, write'), { code: 'ENOSPC', syscall: 'write' })
+  const writes = t.capture(fs, 'writeFile', () => Promise.reject(error))
+  syncBuiltinESMExports()
+
+  await t.rejects(writeFileAtomic(join(directory, 'tokens.json'), '{}'), {
+    message: `ENOSPC: no space left on device, write ${directory}/tokens.json.new`,
+    code: 'ENOSPC',
+    syscall: 'write',
+  })
+  writes.restore()
+  syncBuiltinESMExports()
 })

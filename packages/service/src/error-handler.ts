@@ -3,6 +3,7 @@ import type { Socket } from 'node:net'
 import { BazaarError, type ErrorReason, maxBodyBytes, retryAfterSeconds } from '@bazaar/contract'
 import type { FastifyError, FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import type { PendingRequestTracker } from './client-limits.ts'
+import { isDiskFull } from './durable-file.ts'
 import { closeAfterResponse, endWithError, getRequestId, requestIdHeader } from './http-server.ts'
 
 /** The error reason for each HTTP status that Fastify or a plugin may choose. Any other 4xx status maps to INVALID. */
@@ -81,6 +82,7 @@ export function createInternalError(): BazaarError {
 
 function toBazaarError(error: FastifyError | BazaarError, request: FastifyRequest): BazaarError {
   if (error instanceof BazaarError) return error
+  if (isDiskFull(error)) return new BazaarError('OVERLOADED', "the shop's disk is full; free up some space")
 
   const { statusCode } = error
   if (statusCode === undefined || statusCode < 400 || (statusCode >= 500 && statusCode !== 503)) {

@@ -32,6 +32,9 @@ function buildShop() {
   app.get('/full', async () => {
     throw new BazaarError('OVERLOADED', 'too much to do')
   })
+  app.get('/no-space', async () => {
+    throw Object.assign(new Error('ENOSPC: no space left on device, write /data/sessions.json'), { code: 'ENOSPC' })
+  })
   app.get('/leader', async () => {
     throw new BazaarError('NOT_LEADER', 'this replica does not lead', 'order-3')
   })
@@ -463,4 +466,10 @@ t.test('of more than 512 throttled connections with unparsed requests, the oldes
     sockets.flatMap((socket, index) => (socket.destroyed ? index : [])),
     [0],
   )
+})
+
+t.test('a full disk is named, without the path of the file', async t => {
+  const response = await buildShop().inject('/no-space')
+  const message = "the shop's disk is full; free up some space"
+  t.strictSame(response.json(), { error: { code: 503, reason: 'OVERLOADED', message } })
 })

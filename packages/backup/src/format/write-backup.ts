@@ -56,7 +56,7 @@ export async function writeBackup(
   const localSecrets = await readLocalSecrets(dataDirectory)
 
   const readIndex = await fetchReadIndex(replicas, systemClock, AbortSignal.timeout(leaderTimeoutMs))
-  if (readIndex === null) throw new BazaarError('NO_QUORUM', `no leader was elected within ${leaderTimeoutMs} ms`)
+  if (readIndex === null) throw new BazaarError('NO_QUORUM', await explainMissingLeader(dataDirectory, replicas))
 
   const sources = await sortFollowersFirst(replicas)
   const { index, records, lostPaths } = await copyBodies(sources, readIndex, writer, progress)
@@ -95,6 +95,17 @@ export async function writeBackup(
   }
 
   return { orders: log.orders, hasStore, warnings }
+}
+
+/** A leader confirms that the backup has every order. It can't while a full disk keeps it from committing its log. */
+async function explainMissingLeader(dataDirectory: string, replicas: ReadonlyMap<string, LogSource>): Promise<string> {
+  const statuses = await fetchStatuses(replicas, systemClock, statusTimeoutMs)
+  const blocked = [...replicas.keys()].filter(name => statuses.get(name)?.diskFull)
+  if (blocked.length === 0) return `no leader was elected within ${leaderTimeoutMs} ms`
+
+  // The replicas of a shop in PostgreSQL also report the database's disk as full, and then say so.
+  const problem = statuses.get(blocked[0] as string)?.trouble ?? `the disk of ${dataDirectory} is full`
+  return `${blocked.join(', ')} can't confirm the last orders: ${problem}; free up some space, and try again`
 }
 
 export function describeLostBodies(paths: readonly string[]): string {

@@ -39,7 +39,10 @@ export const backupCommand = defineCommand({
       const { orders, hasStore, warnings } = await writeOutputAtomically(file, write =>
         writeBackup(dataDirectory, replicas, write, { progress, guard }),
       )
-      await writeFileAtomic(join(dataDirectory, lastBackupFile), '')
+      // The backup is complete even if the shop's own disk is too full for the marker.
+      await writeFileAtomic(join(dataDirectory, lastBackupFile), '').catch((error: Error) => {
+        console.error(`bazaar: the shop doesn't know about this backup: ${error.message}`)
+      })
 
       const destination = file === '-' ? 'stdout' : shellQuote(file)
       const count = orders === 1 ? '1 order' : `${orders} orders`
