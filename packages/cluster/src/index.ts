@@ -2,6 +2,7 @@ export type { Cluster, ClusterOptions } from './cluster.ts'
 export { startCluster } from './cluster.ts'
 export type { ClusterControl, ProcessAction } from './control.ts'
 export { connectCluster, isShopRunning, withRestartLock } from './control-client.ts'
+export { isCrashLooping } from './crash-loop.ts'
 export {
   assertStorageMatches,
   detectReplicaCount,

@@ -8,6 +8,7 @@ import {
   type ProcessAction,
   startTimeoutMs,
 } from './control.ts'
+import { describeCrashLoop } from './crash-loop.ts'
 import { ClusterError, throwUnknownProcess } from './errors.ts'
 import { explainStoppedShop } from './installation.ts'
 import type { ManagedProcess, ProcessState } from './managed-process.ts'
@@ -17,7 +18,10 @@ import { readUnitProperties, runSystemctl } from './systemctl.ts'
 import { getServiceName } from './topology.ts'
 import type { DeployedUnits } from './unit-files.ts'
 
-type UnitProcess = Pick<ManagedProcess, 'name' | 'pid' | 'state'>
+type UnitProcess = Pick<ManagedProcess, 'name' | 'pid' | 'state' | 'crashLoop'>
+
+const unitProperties = ['MainPID', 'ActiveState', 'NRestarts', 'ExecMainStartTimestampMonotonic'] as const
+type UnitProperties = Partial<Record<(typeof unitProperties)[number], string>>
 
 /**
  * Signals only the unit's main process. On older kernels, systemd 255 can report a failure after it has signaled the
@@ -37,7 +41,7 @@ const actions: Record<ProcessAction, { args: string[]; states: ProcessState[] }>
 export function connectUnits(dataDir: string, { url, processNames }: DeployedUnits): ClusterControl {
   const listProcesses = async (): Promise<UnitProcess[]> => {
     const processes = await inspectProcesses(dataDir, processNames)
-    if (processes.some(({ state }) => state !== 'down')) return processes
+    if (processes.some(({ state, crashLoop }) => state !== 'down' || crashLoop !== null)) return processes
     throw new ClusterError('NOT_RUNNING', await explainStoppedShop(dataDir))
   }
 
@@ -61,6 +65,8 @@ export function connectUnits(dataDir: string, { url, processNames }: DeployedUni
         if (!states.includes(state))
           throw new ClusterError('WRONG_STATE', `can't ${action} ${name}, because it is ${state}`)
 
+        // This clears the count of restarts, so that several kills don't look like a crash loop.
+        if (action === 'kill') runSystemctl('reset-failed', getUnitName(name))
         runSystemctl(...args, getUnitName(name))
         if (keepDown) runSystemctl('stop', getUnitName(name))
         if (action === 'start' || action === 'restart') await waitUntilUp(dataDir, name)
@@ -71,17 +77,32 @@ export function connectUnits(dataDir: string, { url, processNames }: DeployedUni
 }
 
 function inspectProcesses(dataDir: string, names: readonly string[]): Promise<UnitProcess[]> {
-  const properties = readUnitProperties(names.map(getUnitName), ['MainPID'])
+  const units = readUnitProperties(names.map(getUnitName), unitProperties)
+
   return Promise.all(
-    names.map((name, index) => inspectProcess(dataDir, name, Number(properties[index]?.MainPID) || null)),
+    names.map(async (name, index) => {
+      const unit = units[index] ?? {}
+      const pid = Number(unit.MainPID) || null
+      return { name, pid, state: await findState(dataDir, name, pid), crashLoop: findCrashLoop(unit, pid) }
+    }),
   )
 }
 
-async function inspectProcess(dataDir: string, name: string, pid: number | null): Promise<UnitProcess> {
-  if (readProcStat(pid)[1] === 'T') return { name, pid, state: 'paused' }
+async function findState(dataDir: string, name: string, pid: number | null): Promise<ProcessState> {
+  if (readProcStat(pid)[1] === 'T') return 'paused'
   // If systemd doesn't respond, the socket still shows whether the process is up.
-  if (await hasListener(socketPath(dataDir, name))) return { name, pid, state: 'up' }
-  return { name, pid, state: pid === null ? 'down' : 'starting' }
+  if (await hasListener(socketPath(dataDir, name))) return 'up'
+  return pid === null ? 'down' : 'starting'
+}
+
+/** A unit is "activating" while it waits for its restart. One that was stopped keeps its count of restarts. */
+function findCrashLoop(unit: UnitProperties, pid: number | null): string | null {
+  if (unit.ActiveState !== 'active' && unit.ActiveState !== 'activating') return null
+
+  // systemd and `hrtime` read the same clock, in microseconds and in nanoseconds.
+  const startedAtMs = Number(unit.ExecMainStartTimestampMonotonic ?? 0) / 1e3
+  const uptimeMs = pid === null ? 0 : Number(process.hrtime.bigint()) / 1e6 - startedAtMs
+  return describeCrashLoop(Number(unit.NRestarts ?? 0), uptimeMs, '')
 }
 
 async function waitUntilUp(dataDir: string, name: string): Promise<void> {

@@ -154,6 +154,35 @@ t.test("a process has its own group and a pipe from the supervisor, but not the 
   })
 })
 
+t.test('a process keeps crashing from its third crash in a row until it has recovered or is held', async t => {
+  await withFakeSystem(async ({ clock, children }) => {
+    const { supervisor, dataDir } = createSupervisor(['frontend-1'])
+    const frontend = supervisor.find('frontend-1')
+    const crashAfter = async (uptimeMs: number) => {
+      await flushPromises()
+      await clock.advance(uptimeMs)
+      children.at(-1)?.exit(1)
+      return frontend.crashLoop
+    }
+
+    frontend.start()
+    const crashLoop = 'keeps crashing (3 times so far): it ended with status 1'
+    t.strictSame([await crashAfter(5000), await crashAfter(5000), await crashAfter(5000)], [null, null, crashLoop])
+    t.hasStrict(await fetchProcessStatus(dataDir, frontend), { trouble: crashLoop, canRestart: true })
+
+    await clock.advance(15_000)
+    t.equal(frontend.crashLoop, null, 'recovered')
+    t.strictSame([await crashAfter(0), await crashAfter(5000), await crashAfter(5000)], [null, null, crashLoop])
+
+    await frontend.kill(false)
+    t.equal(frontend.crashLoop, null, "a kill isn't a crash")
+    await crashAfter(5000)
+    t.equal(await crashAfter(5000), crashLoop)
+    await frontend.kill(true)
+    t.equal(frontend.crashLoop, null, 'held')
+  })
+})
+
 t.test("a crash is reported with the process's own last error, and a failed spawn is retried", async t => {
   await withFakeSystem(async system => {
     const { clock, children } = system

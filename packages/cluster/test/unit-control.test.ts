@@ -73,6 +73,23 @@ t.test('a shop whose processes are all down is not running', async t => {
   await t.rejects(setUpUnits(t).control.status(), { reason: 'NOT_RUNNING' })
 })
 
+t.test('a unit keeps crashing if systemd has restarted it three times, and it has not recovered', async t => {
+  const { control, startProcess, write } = setUpUnits(t)
+  await startProcess('order-1')
+  const findTrouble = async (pid: number, state: string, restarts: number, uptimeSeconds: number) => {
+    const startedAt = Number(process.hrtime.bigint() / 1000n) - uptimeSeconds * 1e6
+    const properties = [`ActiveState=${state}`, `NRestarts=${restarts}`, `ExecMainStartTimestampMonotonic=${startedAt}`]
+    write('bazaar-catalog-1.pid', [pid, ...properties].join('\n'))
+    return (await control.status()).processes[1]?.trouble
+  }
+
+  t.equal(await findTrouble(0, 'activating', 40, 60), 'keeps crashing (40 times so far)')
+  t.equal(await findTrouble(unusedPid, 'active', 3, 0), 'keeps crashing (3 times so far)')
+  t.equal(await findTrouble(unusedPid, 'active', 2, 0), null)
+  t.equal(await findTrouble(unusedPid, 'active', 40, 60), null, 'recovered')
+  t.equal(await findTrouble(0, 'inactive', 40, 0), null, 'stopped')
+})
+
 t.test("if systemd doesn't respond, the sockets give the states, and an action reports the error", async t => {
   const { control, startProcess, write, listStates } = setUpUnits(t)
   await startProcess('catalog-1')
@@ -98,8 +115,10 @@ t.test('signals go only to the main process, with the option that every version 
   t.equal(await control.pause('frontend-1'), 'frontend-1')
   t.equal(await control.kill('frontend-1', { keepDown: true }), 'frontend-1')
   t.strictSame(readCalls(), [
+    'reset-failed bazaar-order-1',
     'kill --kill-who=main --signal=KILL bazaar-order-1',
     'kill --kill-who=main --signal=STOP bazaar-frontend-1',
+    'reset-failed bazaar-frontend-1',
     'kill --kill-who=main --signal=KILL bazaar-frontend-1',
     'stop bazaar-frontend-1',
   ])

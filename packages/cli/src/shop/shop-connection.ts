@@ -9,6 +9,7 @@ import {
 import { BazaarError, pollUntil, type ShopTimeZone } from '@bazaar/contract'
 import { localFilePath, pathExists } from '@bazaar/data-directory'
 import { enterDataDirectory } from '@bazaar/terminal'
+import { waitForFrontend } from './process-problems.ts'
 
 /** How long to retry a request. This is far longer than a restart or a leader election takes. */
 const retryTimeoutMs = 60_000
@@ -28,7 +29,7 @@ export async function withShopConnection(
   callback: (shop: ShopConnection) => Promise<void>,
 ): Promise<void> {
   const dataDirectory = enterDataDirectory(dataPath)
-  const status = await connectCluster(dataDirectory).status()
+  const status = await waitForFrontend(connectCluster(dataDirectory))
   const token = process.env.ADMIN_TOKEN || (await getOrCreateAdminToken(dataDirectory))
   const requester = new RetryingRequester(status.url, { token, timeoutMs: retryTimeoutMs })
 

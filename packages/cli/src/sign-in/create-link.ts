@@ -6,13 +6,13 @@ import {
   ClusterError,
   connectCluster,
   formatShopCommand,
-  getServiceName,
   readDeployedUnits,
   type SupervisorStatus,
 } from '@bazaar/cluster'
 import { BazaarError } from '@bazaar/contract'
 import { socketPath } from '@bazaar/data-directory'
 import { enterDataDirectory, formatErrorForTerminal } from '@bazaar/terminal'
+import { findLocalFrontend, waitForFrontend } from '../shop/process-problems.ts'
 import { fetchShopInfo } from '../shop/shop-summary.ts'
 import { buildSignInLink, introduceSignInLink, linkLifetimeMinutes, type SignInLink } from './link-text.ts'
 
@@ -51,7 +51,7 @@ export async function createLocalSignInLink(
   dataPath: string,
   { isRoutine = false, validForSeconds = linkLifetimeMinutes * 60, includesProjector = true }: LocalLinkOptions = {},
 ): Promise<SignInLink> {
-  const status = await connectCluster(enterDataDirectory(dataPath)).status()
+  const status = await waitForFrontend(connectCluster(enterDataDirectory(dataPath)))
   const request = { validFor: validForSeconds, isRoutine, includesProjector }
   const { code, projectorCode } = await requestLocalCodes(status, request)
   const { publicUrl, address } = await withRequester(status.url, undefined, fetchShopInfo)
@@ -90,11 +90,8 @@ export function isStdoutJournal(): boolean {
 }
 
 async function requestLocalCodes(status: SupervisorStatus, body: object): Promise<SignInCodes> {
-  const { data: dataDirectory, processes } = status
-  const [frontend] = processes.filter(
-    ({ name, machine }) => getServiceName(name) === 'frontend' && machine === status.machine,
-  )
-  const { name = 'frontend', state } = frontend ?? {}
+  const dataDirectory = status.data
+  const { name = 'frontend', state } = findLocalFrontend(status) ?? {}
 
   try {
     const socket = socketPath(dataDirectory, name)
@@ -112,7 +109,9 @@ async function requestLocalCodes(status: SupervisorStatus, body: object): Promis
 }
 
 async function requestCodes(requester: Requester, path: string, body: object): Promise<SignInCodes> {
-  const response = await requester.call('POST', path, JSON.stringify(body), { isRepeatable: true })
+  // A full disk is reported as `OVERLOADED`, and retries would only delay its message.
+  const isFinal = (error: unknown) => error instanceof BazaarError && error.reason === 'OVERLOADED'
+  const response = await requester.call('POST', path, JSON.stringify(body), { isRepeatable: true, isFinal })
   return (response.body as { data: SignInCodes }).data
 }
 

@@ -1,0 +1,58 @@
+/** Names the processes that don't do their job, and the commands that help. */
+import {
+  type ClusterControl,
+  ClusterError,
+  formatShopCommand,
+  getServiceName,
+  isCrashLooping,
+  type ProcessStatus,
+  type SupervisorStatus,
+} from '@bazaar/cluster'
+import { pollUntil } from '@bazaar/contract'
+
+/** How long a frontend may be down during a restart. Under systemd, it waits for the other processes to stop. */
+const defaultRestartGapMs = 10_000
+
+/** Returns null if the process has no problem. One that is merely starting has none. */
+export function describeProcessProblem(process: ProcessStatus, dataDirectory: string): string | null {
+  const { name, state, trouble } = process
+  const formatCommand = (action: string) => formatShopCommand(dataDirectory, `${action} ${name}`)
+
+  if (state === 'paused') return `${name} is paused; resume it with: ${formatCommand('resume')}`
+  if (isCrashLooping(process)) return `${name} ${trouble}; view its log with: ${formatCommand('logs')}`
+  // A process that is down because of its trouble would only stop again.
+  if (trouble) return `${name}: ${trouble}`
+  return state === 'down' ? `${name} is down; start it with: ${formatCommand('start')}` : null
+}
+
+export function findLocalFrontend({ processes, machine }: SupervisorStatus): ProcessStatus | undefined {
+  return processes.find(process => getServiceName(process.name) === 'frontend' && process.machine === machine)
+}
+
+/**
+ * Returns the shop's status once this server's frontend is running or starting. Throws if it stays stopped for longer
+ * than a restart takes, because the requests of a command would be retried in silence for a minute.
+ */
+export async function waitForFrontend(
+  cluster: Pick<ClusterControl, 'status'>,
+  restartGapMs = defaultRestartGapMs,
+): Promise<SupervisorStatus> {
+  let status = await cluster.status()
+  if (findStoppedFrontend(status) === undefined) return status
+
+  await pollUntil(async () => {
+    // While systemd restarts the whole shop, all of its processes are down for a moment.
+    status = await cluster.status().catch(() => status)
+    return findStoppedFrontend(status) === undefined
+  }, restartGapMs)
+
+  const frontend = findStoppedFrontend(status)
+  if (frontend === undefined) return status
+  throw new ClusterError('WRONG_STATE', describeProcessProblem(frontend, status.data) as string)
+}
+
+function findStoppedFrontend(status: SupervisorStatus): ProcessStatus | undefined {
+  const frontend = findLocalFrontend(status)
+  if (frontend === undefined || frontend.state === 'up') return undefined
+  return frontend.state === 'starting' && !isCrashLooping(frontend) ? undefined : frontend
+}

@@ -1,0 +1,63 @@
+import { bazaarCommand, type ProcessStatus, type SupervisorStatus } from '@bazaar/cluster'
+import t from 'tap'
+import { formatSupervisorStatus } from '../src/commands/status.ts'
+import { waitForFrontend } from '../src/shop/process-problems.ts'
+import { withShopConnection } from '../src/shop/shop-connection.ts'
+import { startFakeShop } from './fake-shop.ts'
+
+const createStatus = (...processes: Partial<ProcessStatus>[]) =>
+  ({ url: 'http://127.0.0.1', data: '/d', leader: null, processes }) as SupervisorStatus
+const withFrontend = (state: ProcessStatus['state'], trouble: string | null = null) =>
+  createStatus({ name: 'frontend-1', state, trouble })
+const listProblems = (status: SupervisorStatus) => formatSupervisorStatus(status).split('\n\n')[0]?.split('\n').slice(1)
+
+t.test('status names each process that is down, paused, or crashing, with the command that helps', async t => {
+  const status = createStatus(
+    { name: 'order-1', state: 'up' },
+    { name: 'order-2', state: 'starting' },
+    { name: 'order-3', state: 'down', trouble: 'its log is lost' },
+    { name: 'catalog-1', state: 'paused' },
+    { name: 'catalog-2', state: 'down', trouble: 'keeps crashing (3 times so far)' },
+    { name: 'frontend-1', state: 'down' },
+  )
+
+  t.strictSame(listProblems(status), [
+    'order-3: its log is lost',
+    `catalog-1 is paused; resume it with: ${bazaarCommand} resume catalog-1 --data /d`,
+    `catalog-2 keeps crashing (3 times so far); view its log with: ${bazaarCommand} logs catalog-2 --data /d`,
+    `frontend-1 is down; start it with: ${bazaarCommand} start frontend-1 --data /d`,
+  ])
+})
+
+t.test("status doesn't advise starting the processes of an unreachable node", async t => {
+  const status = createStatus({ name: 'order-2', state: 'down', machine: 'b' })
+  const machines = [{ name: 'b', trouble: 'is not responding' }]
+  t.strictSame(listProblems({ ...status, machines }), ['node b is not responding'])
+})
+
+t.test('a command waits for a frontend that restarts, even with the whole shop', async t => {
+  const starting = withFrontend('starting')
+  const answers = [withFrontend('down'), null, withFrontend('down'), starting]
+  const status = async () => answers.shift() ?? Promise.reject(new Error("the shop isn't running"))
+
+  t.equal(await waitForFrontend({ status }, 60_000), starting)
+})
+
+t.test('a command names a frontend that stays stopped', async t => {
+  const wait = (status: SupervisorStatus) => waitForFrontend({ status: async () => status }, 1)
+
+  await t.rejects(wait(withFrontend('down')), { message: /^frontend-1 is down; start it with: / })
+  await t.rejects(wait(withFrontend('paused')), { message: /^frontend-1 is paused; resume it with: / })
+  await t.rejects(wait(withFrontend('starting', 'keeps crashing')), { message: /^frontend-1 keeps crashing; / })
+  await t.resolves(wait(withFrontend('up', 'keeps crashing')))
+})
+
+t.test('commands ask for the frontend before they send it a request', async t => {
+  const states: ProcessStatus['state'][] = []
+  const shop = await startFakeShop(t, {
+    'GET /status': () => ({ ...withFrontend(states.shift() ?? 'up'), url: shop.url, data: shop.data }),
+  })
+
+  states.push('down')
+  await withShopConnection(shop.data, async ({ status }) => void t.hasStrict(status.processes, [{ state: 'up' }]))
+})
