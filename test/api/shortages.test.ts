@@ -66,8 +66,34 @@ t.test("a packer's count can't put units on sale", async t => {
   }
   t.equal((await adjust({ quantity: -1, allowShortage: true }, packer)).status, 400)
   t.hasStrict((await adjust(count(0, 5), packer)).data, { quantity: 0, shortage: 3 })
-  t.equal((await adjust(count(4, 0), packer)).status, 403)
+  await adjust(count(0, 0))
+  t.equal((await adjust(count(4, 0), packer)).status, 403, 'after the owner has counted too')
   t.hasStrict((await adjust(count(3, 0), packer)).data, { quantity: 0, onShelf: 3, shortage: undefined })
+})
+
+t.test('a packer can put back what only their own counts have removed, also after a restart', async t => {
+  const { name, adjust } = await addOrderedProduct()
+  const invite = async name => bearer((await shop.requestOrThrow('POST', '/tokens', { name, may: ['orders'] })).token)
+  const [pat, sam] = [await invite('pat'), await invite('sam')]
+  const tryCount = async (counted, seen, token) => (await adjust(count(counted, seen), token)).status
+
+  await adjust({ quantity: 4 })
+  t.strictSame([await tryCount(4, 9, pat), await tryCount(0, 4, pat)], [200, 200])
+  await shop.requestOrThrow('PUT', `/products/${name}`, { price: 7 })
+  await shop.run('down')
+  await shop.up()
+
+  t.equal(await tryCount(9, 0, sam), 403, 'another packer')
+  t.equal(await tryCount(10, 0, pat), 403, 'more than there were')
+  t.strictSame([await tryCount(6, 0, pat), await tryCount(10, 6, pat)], [200, 403], 'a raise uses the units up')
+  t.hasStrict((await adjust(count(9, 6), pat)).data, { quantity: 6, onShelf: 9 })
+
+  for (const [body, token] of [[count(5, 5), sam], [count(5, 5)], [{ quantity: -1 }]]) {
+    await adjust(count(9, (await shop.requestOrThrow('GET', `/products/${name}`)).onShelf))
+    await tryCount(5, 9, pat)
+    const { onShelf } = (await adjust(body, token)).data
+    t.equal(await tryCount(onShelf + 1, onShelf, pat), 403, `after someone else's ${JSON.stringify(body)}`)
+  }
 })
 
 t.test('shipping units that the shop lacks outdates a count, and a later count can be retried', async t => {

@@ -1,5 +1,4 @@
 import {
-  applyStockEvent,
   BazaarError,
   type Command,
   createShortCountError,
@@ -10,7 +9,7 @@ import {
   logFormats,
 } from '@bazaar/contract'
 import { insufficientStockError } from '../state/errors.ts'
-import type { InventoryItem } from '../state/stock-table.ts'
+import { applyCorrection, countOwnMissing, type InventoryItem } from '../state/stock-table.ts'
 import { type Batch, type Decision, toProductResult } from './batch.ts'
 
 /** Adds, removes, or counts units. A `restock` command has an effect only if the product is sold out. */
@@ -28,7 +27,7 @@ export function adjustStock(batch: Batch, name: string, command: Command & { typ
 
   const quantity = counted === undefined ? command.quantity : getCountedChange(current, command.quantity)
   const balance = current.balance + quantity
-  if (isByPacker && balance > available) {
+  if (isByPacker && balance > available && quantity > countOwnMissing(current, key)) {
     throw new BazaarError('FORBIDDEN', `putting more of ${JSON.stringify(name)} on sale needs the stock permission`)
   }
   if (balance < 0 && !batch.canUseFormat(logFormats.shortages)) throw createShortCountError(name)
@@ -38,7 +37,7 @@ export function adjustStock(batch: Batch, name: string, command: Command & { typ
   event.at = batch.getTimestamp(event)
 
   const updated = { ...current }
-  applyStockEvent(updated, event)
+  applyCorrection(updated, event)
   const decision = batch.accept(event, toProductResult(name, updated, allowShortage))
   batch.setProduct(name, updated)
   return decision
