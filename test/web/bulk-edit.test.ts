@@ -145,7 +145,7 @@ t.test('a product that a colleague has regrouped is neither archived nor still s
 t.test('moving a SKU in the store order leaves it in the product that it has just joined', async t => {
   await addSkus(['saucer', 'spoon'])
   await search('')
-  await click('Reorder')
+  await click('Arrange')
   await page.getByRole('searchbox').fill('spoon')
   await click('Move spoon to the top')
 

@@ -204,7 +204,7 @@ t.test('a duplicate starts as a draft without stock, and archiving can be undone
 })
 
 t.test('the store order is changed by keyboard', async t => {
-  await click('Reorder')
+  await click('Arrange')
   await click('Move Albums to the top')
   await click('Move Tour mug to the top')
   await page.keyboard.press('Tab')

@@ -17,7 +17,7 @@ import { changeProducts } from './bulk-changes.ts'
 import { groupByListing, moveInStoreOrder, sortByPosition } from './store-order.ts'
 
 /** Changes the order of the products in the store, by dragging or with buttons. */
-export function ReorderView({ onClose }: { onClose: () => void }) {
+export function ArrangeView({ onClose }: { onClose: () => void }) {
   const [rows, setRows] = useState(() => sortByPosition(groupByListing(products.peek().values(), listingsBySku.peek())))
   const [query, setQuery] = useState('')
   const [announcement, setAnnouncement] = useState('')
