@@ -1,7 +1,7 @@
 import type { Page } from 'playwright-core'
 import t, { type Test } from 'tap'
 import { browserErrors, launchBrowser, openPage, pressButton } from '../support/browser.ts'
-import { TestShop } from '../support/test-shop.ts'
+import { bearer, TestShop } from '../support/test-shop.ts'
 
 // Tests the admin's questions about a shortage. The rules behind them have unit tests in packages/web.
 
@@ -71,6 +71,47 @@ t.test('a packer who finds more saves only what the open orders need', async t =
     await page.getByText(`Saved ${onShelf}. Ask someone with the Products permission to count the rest.`).waitFor()
     t.hasStrict(await readProduct(name), { quantity: 0, onShelf, shortage: undefined })
   }
+})
+
+t.test('a packer who reported none and then finds them all puts them back on sale', async t => {
+  await addOrderedProduct('Cup', [1])
+  const missing = { counted: 0, seen: 10, allowShortage: true }
+  await shop.requestOrThrow('POST', '/products/Cup/stock', missing, bearer(packerToken))
+
+  const page = await openView(t, packerToken, 'Ship')
+  await pressButton(page.locator('.alert', { hasText: 'Cup' }).getByRole('button', { name: 'Mark as found' }))
+  await page.getByLabel('How many do you have').fill('10')
+  await press(page, 'Save count')
+  await page.getByRole('dialog').waitFor({ state: 'detached' })
+  t.hasStrict(await readProduct('Cup'), { quantity: 9, onShelf: 10 })
+})
+
+t.test('Count and the pick list have the sizes in the order of the product', async t => {
+  const names = ['Tee - S Red', 'Tee - M Red', 'Tee - L Red']
+  for (const name of names) await addOrderedProduct(name, [1])
+  await shop.requestOrThrow('POST', '/listings', {
+    title: 'Tee',
+    options: [
+      { name: 'Size', values: ['S', 'M', 'L'] },
+      { name: 'Color', values: ['Red'] },
+    ],
+    variants: ['S', 'M', 'L'].map(size => ({ name: `Tee - ${size} Red`, values: [size, 'Red'] })),
+  })
+
+  const packer = await openView(t, packerToken, 'Ship')
+  await packer.getByRole('link', { name: 'Pick list' }).click()
+  await packer.locator('.pick-list').waitFor()
+  t.strictSame(await packer.locator('.pick-list b', { hasText: 'Tee' }).allTextContents(), names)
+
+  const owner = await openView(t, shop.adminToken, 'Products')
+  await owner.getByText('3 variants').waitFor()
+  await owner.getByRole('link', { name: 'Count', exact: true }).click()
+  await owner.getByLabel('Count of Tee - S').waitFor()
+  const labels = await owner.getByLabel('Count of Tee').evaluateAll(inputs => inputs.map(input => input.ariaLabel))
+  t.strictSame(
+    labels,
+    names.map(name => `Count of ${name}`),
+  )
 })
 
 t.test("a count that is rejected after someone else's stays in its dialog, and can be saved again", async t => {

@@ -3,15 +3,17 @@
 import type { OrderWithBuyer } from '@bazaar/contract'
 import { describeObstacle } from '@bazaar/products'
 import { useLayoutEffect } from 'preact/hooks'
+import { catchApiError } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
 import type { Slots } from '../../shared/ui/components.tsx'
 import { cachedOrders, loadOrdersToShip, loadRoutedOrder } from '../orders/order-cache.ts'
 import { getParcelLines } from '../orders/parcel-contents.ts'
 import { formatInteger } from '../state/format.ts'
+import { listingsBySku, loadListings } from '../state/listing-state.ts'
 import { indexByName } from '../state/product-state.ts'
 import { buildHref } from '../state/router.ts'
 import { Notice } from '../ui/layout.tsx'
-import { useProductSearch } from '../ui/product-search.tsx'
+import { sortVariants, useProductSearch } from '../ui/product-search.tsx'
 import { getDisplayedSku } from '../ui/sku.ts'
 import { Thumbnail } from '../ui/thumbnail.tsx'
 import { MissingAddressNotice } from './notices.tsx'
@@ -107,7 +109,10 @@ export function PickList() {
   const notes = orders.flatMap(order => getNotes(order).map(note => `#${order.number}: ${note}`))
 
   // An empty search matches everything, so this only sorts.
-  const sortedProducts = useProductSearch(indexByName(neededProducts), '')
+  const sortedProducts = sortVariants(useProductSearch(indexByName(neededProducts), ''), listingsBySku.value)
+
+  // Without the listings, the list is still complete, and sorted by title.
+  const load = () => Promise.all([loadOrdersToShip(), catchApiError(loadListings)])
 
   // A renamed variant may be a different item, so each title gets its own row.
   const rows = sortedProducts.flatMap(({ name }) => {
@@ -116,12 +121,7 @@ export function PickList() {
   })
 
   return (
-    <PrintPage
-      title={t('Pick list')}
-      isEmpty={orders.length === 0}
-      load={loadOrdersToShip}
-      backHref={buildHref('ship')}
-    >
+    <PrintPage title={t('Pick list')} isEmpty={orders.length === 0} load={load} backHref={buildHref('ship')}>
       <section class="slip pick-list">
         <h2>{t('Items for {count} orders', { count: orders.length })}</h2>
         <ul class="list">
