@@ -69,7 +69,7 @@ t.test('a new code is saved only once Stripe has accepted it', async t => {
   t.strictSame([await getCode('book'), await getCode('shirt')], [books, clothing])
 })
 
-t.test('a cart with a book and a shirt reaches Stripe with two tax codes, and both exports end with them', async t => {
+t.test('a cart with a book and a shirt reaches Stripe with two tax codes, and both exports have them', async t => {
   await buy(store, stripe, cart, { tax: 615 })
   t.strictSame(listSentCodes(), [books, clothing])
 
@@ -78,7 +78,7 @@ t.test('a cart with a book and a shirt reaches Stripe with two tax codes, and bo
     await store.runOrThrow('sales', '--from', 'yesterday', `--${option}`, file)
     return readFileSync(file, 'utf8')
   }
-  t.match(await exportSales('csv'), /,tax code\r\nbook,.*,txcd_35010000\r\nshirt,.*,txcd_30011000\r\n/)
+  t.match(await exportSales('csv'), /,tax code,exchanged\r\nbook,.*,txcd_35010000,0\r\nshirt,.*,txcd_30011000,0\r\n/)
   t.match(await exportSales('payments'), /,tax code\r\n.*,"txcd_35010000 [\d.]+, txcd_30011000 [\d.]+"\r\n$/)
 })
 

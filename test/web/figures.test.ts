@@ -55,13 +55,13 @@ t.test('Sales exports a row per product, and offers dates whatever the period is
       .trim()
       .split('\r\n'),
     [
-      'product,title,sold,returned,total,refund,tax code',
-      'Bowl,Bowl,4,0,80,0,',
-      'Mug,Mug,2,0,40,0,',
-      ',Tax,,,12,,',
-      ',To Germany,,,9.8,,',
-      ',Pickup,,,0,,',
-      ',other refunds and chargebacks,,,,11,',
+      'product,title,sold,returned,total,refund,tax code,exchanged',
+      'Bowl,Bowl,4,0,80,0,,0',
+      'Mug,Mug,2,0,40,0,,0',
+      ',Tax,,,12,,,',
+      ',To Germany,,,9.8,,,',
+      ',Pickup,,,0,,,',
+      ',other refunds and chargebacks,,,,11,,',
     ],
   )
 

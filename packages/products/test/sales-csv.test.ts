@@ -10,15 +10,23 @@ function exportRows(paidBack: Partial<SalesReport>): string[] {
   return csv.trim().split('\r\n').slice(1)
 }
 
-const rows = ['MUG,MUG,1,1,24.1,24.1,', ',Post,,,4.9,,']
+const rows = ['MUG,MUG,1,1,24.1,24.1,,0', ',Post,,,4.9,,,']
 
 t.test("the last row has what was paid back beyond the returned products' value", async t => {
-  t.strictSame(exportRows({ refunded: 29, chargedBack: 0 }), [...rows, ',other refunds and chargebacks,,,,4.9,'])
-  t.strictSame(exportRows({ refunded: 24.1, chargedBack: 3 }), [...rows, ',other refunds and chargebacks,,,,3,'])
-  t.strictSame(exportRows({ refunded: 0, chargedBack: 0 }), [...rows, ',other refunds and chargebacks,,,,-24.1,'])
+  t.strictSame(exportRows({ refunded: 29, chargedBack: 0 }), [...rows, ',other refunds and chargebacks,,,,4.9,,'])
+  t.strictSame(exportRows({ refunded: 24.1, chargedBack: 3 }), [...rows, ',other refunds and chargebacks,,,,3,,'])
+  t.strictSame(exportRows({ refunded: 0, chargedBack: 0 }), [...rows, ',other refunds and chargebacks,,,,-24.1,,'])
 })
 
 t.test("there is no such row without a difference, or if an older release doesn't report refunds", async t => {
   t.strictSame(exportRows({ refunded: 24.1, chargedBack: 0 }), rows)
   t.strictSame(exportRows({}), rows)
+})
+
+t.test('the exchanged units are the last column', async t => {
+  const data = [
+    { name: 'M', sold: 1, returned: 0, total: 30, refund: 0, taxCode: 'txcd_1', exchanged: -1 },
+    { name: 'L', sold: 0, returned: 0, total: 0, refund: 0, exchanged: 1 },
+  ]
+  t.strictSame(exportRows({ data, extras: [] }), ['M,M,1,0,30,0,txcd_1,-1', 'L,L,0,0,0,0,,1'])
 })

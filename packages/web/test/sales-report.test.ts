@@ -39,9 +39,9 @@ t.test("the earlier days' report and today's add up exactly", async t => {
   t.strictSame(joinReports(earlier, later), {
     ...createReport('2026-12-20', '', 0.3),
     data: [
-      { name: 'Tux', title: 'Tux of 2026-12-20', sold: 4, returned: 2, total: 0.3, refund: 0.3 },
-      earlier.data[1],
-      later.data[1],
+      { name: 'Tux', title: 'Tux of 2026-12-20', sold: 4, returned: 2, total: 0.3, refund: 0.3, exchanged: 0 },
+      { ...earlier.data[1], exchanged: 0 },
+      { ...later.data[1], exchanged: 0 },
     ],
     payments: [...earlier.payments, ...later.payments],
     to: '2026-12-21',
@@ -125,17 +125,39 @@ t.test('a product with variants has a subtotal, by which it is ranked', async t 
       name: 'Friday',
       title: 'Gala',
       units: 5,
+      exchanged: 0,
       amount: 83.4,
       variants: [
-        { name: 'Friday', title: 'Friday', units: 3, amount: 45.3 },
-        { name: 'Saturday', title: 'Spring Gala - Saturday', units: 2, amount: 40.2 },
-        { name: 'Sunday', title: 'Matinee', units: -1, amount: -10.1 },
-        { name: 'Tuesday', title: 'Tuesday / Stalls', units: 1, amount: 8 },
+        { name: 'Friday', title: 'Friday', units: 3, exchanged: 0, amount: 45.3 },
+        { name: 'Saturday', title: 'Spring Gala - Saturday', units: 2, exchanged: 0, amount: 40.2 },
+        { name: 'Sunday', title: 'Matinee', units: -1, exchanged: 0, amount: -10.1 },
+        { name: 'Tuesday', title: 'Tuesday / Stalls', units: 1, exchanged: 0, amount: 8 },
       ],
     },
-    { name: 'CD', title: 'Live CD', units: 5, amount: 60, variants: [] },
-    { name: 'Bag', title: 'Bag', units: 1, amount: 7, variants: [] },
-    { name: 'Pin', title: 'Pin', units: 1, amount: 2, variants: [] },
+    { name: 'CD', title: 'Live CD', units: 5, exchanged: 0, amount: 60, variants: [] },
+    { name: 'Bag', title: 'Bag', units: 1, exchanged: 0, amount: 7, variants: [] },
+    { name: 'Pin', title: 'Pin', units: 1, exchanged: 0, amount: 2, variants: [] },
+  ])
+})
+
+t.test('exchanges are added up for each size, and a size that was only sent in exchange is listed', async t => {
+  const none = { sold: 0, returned: 0, total: 0, refund: 0 }
+  const report = (...data: object[]) => ({ ...createReport('2026-12-20', 'Kite', 0), data }) as never
+  const { data } = joinReports(
+    report({ ...none, name: 'M', sold: 3, total: 90, exchanged: -1 }, { ...none, name: 'S', exchanged: 1 }),
+    report(
+      { ...none, name: 'M', exchanged: -1 },
+      { ...none, name: 'S', exchanged: -1 },
+      { ...none, name: 'L', exchanged: 2 },
+    ),
+  )
+
+  const tee = { title: 'Tee', variants: ['S', 'M', 'L'].map(name => ({ name, values: [name] })) }
+  const [product] = listProductTotals(data, new Map(tee.variants.map(({ name }) => [name, tee])))
+  t.hasStrict(product, { units: 3, exchanged: 0, amount: 90 })
+  t.strictSame(product?.variants, [
+    { name: 'M', title: 'M', units: 3, exchanged: -2, amount: 90 },
+    { name: 'L', title: 'L', units: 0, exchanged: 2, amount: 0 },
   ])
 })
 

@@ -58,7 +58,7 @@ export async function sellShirts(shop: TestShop, stripe: StripeServer, options: 
       due: calculateRefundBalance(await shop.getOrder(number)).due,
       orders: payments.filter(isCharge).length,
       sales: report.data
-        .filter(({ name }) => [S, M, L].includes(name))
+        .filter(({ name, sold, returned }) => [S, M, L].includes(name) && sold + returned > 0)
         .map(({ name, sold, returned }) => `${name.at(-1)} ${sold}/${returned}`),
       refunded: sumAmounts(payments.map(({ amount }) => Math.max(0, -amount))),
       refundedInStripe: getRefundedCents(stripe, page) / 100,

@@ -1,5 +1,6 @@
 import {
   type AdjustmentTotals,
+  type ExchangedUnits,
   maxListedAdjustments,
   type ProductSales,
   type Sale,
@@ -18,6 +19,7 @@ const getReturnedUnits = (sale: Sale): number => sale.returned
 /** Adds up the pages of a sales report. Its memory grows with the products and their prices, not with the orders. */
 export class SalesTotals {
   readonly #salesByPriceAndName = new Map<string, Sale>()
+  readonly #exchanges = new Map<string, ExchangedUnits>()
   readonly #amounts = { refunded: 0, chargedBack: 0, tax: 0 }
   #adjustments: AdjustmentTotals = { extras: [], otherExtras: 0 }
 
@@ -31,6 +33,11 @@ export class SalesTotals {
     }
 
     // The defaults are for leaders on older releases, which don't send these fields.
+    for (const { name, title, exchanged } of page.exchanges ?? []) {
+      const sum = this.#exchanges.get(name) ?? { name, title, exchanged: 0 }
+      this.#exchanges.set(name, { ...sum, exchanged: sum.exchanged + exchanged })
+    }
+
     for (const name of ['refunded', 'chargedBack', 'tax'] as const) {
       this.#amounts[name] = sumAmounts([this.#amounts[name], page[name] ?? 0])
     }
@@ -46,7 +53,7 @@ export class SalesTotals {
     const total = sumLineItems(sales, getSoldUnits)
 
     return {
-      data: summarizeByProduct(sales),
+      data: addExchanges(summarizeByProduct(sales), this.#exchanges.values()),
       total,
       refund: sumLineItems(sales, getReturnedUnits),
       charged: sumAmounts([total, otherExtras, ...extras.map(extra => extra.total)]),
@@ -66,4 +73,15 @@ function summarizeByProduct(sales: readonly Sale[]): ProductSales[] {
     total: sumLineItems(productSales, getSoldUnits),
     refund: sumLineItems(productSales, getReturnedUnits),
   }))
+}
+
+/** A product that was only exchanged gets a row after the others. */
+function addExchanges(rows: readonly ProductSales[], exchanges: Iterable<ExchangedUnits>): ProductSales[] {
+  const rowsByName = new Map(rows.map(row => [row.name, row]))
+  for (const { name, title, exchanged } of exchanges) {
+    const row = rowsByName.get(name) ?? { name, title, sold: 0, returned: 0, total: 0, refund: 0 }
+    if (exchanged !== 0) rowsByName.set(name, { ...row, exchanged })
+  }
+
+  return [...rowsByName.values()]
 }

@@ -149,3 +149,18 @@ t.test('a report tracks the 10,000 largest adjustments between pages, and loses 
   ])
   t.equal(charged, 9999 * 3 + 2 + 1 + 70 + 40)
 })
+
+t.test('exchanges are added up across pages, and a product that was only exchanged comes last', async t => {
+  const totals = new SalesTotals()
+  const add = (sales: SalesReportPage['sales'], exchanged: Record<string, number>) => {
+    const exchanges = Object.entries(exchanged).map(([name, exchanged]) => ({ name, title: `Tee ${name}`, exchanged }))
+    totals.add({ ...createPage(0, true), sales, exchanges })
+  }
+  add([], { L: 1, S: 1, M: -2 })
+  add([{ name: 'M', title: 'Tee M', price: 30, sold: 3, returned: 0 }], { S: -1, L: 1 })
+
+  t.strictSame(totals.summarize().data, [
+    { name: 'M', title: 'Tee M', sold: 3, returned: 0, total: 90, refund: 0, exchanged: -2 },
+    { name: 'L', title: 'Tee L', sold: 0, returned: 0, total: 0, refund: 0, exchanged: 2 },
+  ])
+})

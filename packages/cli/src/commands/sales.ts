@@ -125,8 +125,10 @@ function formatSalesTable(sales: Sales): string {
   const otherTotals = formatOtherTotals(sales)
   if (isEmptyReport(sales)) return `nothing was sold ${period}${otherTotals}`
 
-  const productRows = data.map(({ name, title = name, sold, returned, total, refund }) => {
-    return [title, String(sold), String(returned), formatAmount(total), formatAmount(refund)]
+  const hasExchanges = data.some(({ exchanged }) => exchanged)
+  const productRows = data.map(({ name, title = name, sold, returned, total, refund, exchanged = 0 }) => {
+    const cells = [title, String(sold), String(returned), formatAmount(total), formatAmount(refund)]
+    return hasExchanges ? [...cells, String(exchanged)] : cells
   })
   const adjustmentRows = listSalesAdjustments(sales).map(({ title, total }) => [title, '', '', formatAmount(total), ''])
   const totalRow = ['product total', '', '', formatAmount(total), formatAmount(refund)]
@@ -136,6 +138,7 @@ function formatSalesTable(sales: Sales): string {
     'returned',
     currency === null ? 'total' : `total ${currency}`,
     'value of returns',
+    ...(hasExchanges ? ['exchanged'] : []),
   ]
 
   const summary = `sold ${period}: charged ${formatAmount(charged)}${otherTotals}`

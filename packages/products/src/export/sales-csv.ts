@@ -5,16 +5,18 @@ import { escapeSpreadsheetText, formatCsv } from '../table/csv.ts'
 
 /** A CSV file with a row per product, a row per adjustment, and a last row that makes it add up to net payments. */
 export function exportSalesCsv(sales: SalesReport, decimalSeparator?: DecimalSeparator): string {
-  const productRows = sales.data.map(({ name, title = name, sold, returned, total, refund, taxCode = '' }) => {
-    return [escapeSpreadsheetText(name), escapeSpreadsheetText(title), sold, returned, total, refund, taxCode]
-  })
+  const productRows = sales.data.map(
+    ({ name, title = name, sold, returned, total, refund, taxCode = '', exchanged = 0 }) => {
+      return [...[name, title].map(escapeSpreadsheetText), sold, returned, total, refund, taxCode, exchanged]
+    },
+  )
   const adjustmentRows = listSalesAdjustments(sales).map(({ title, total }) => {
-    return ['', escapeSpreadsheetText(title), '', '', total, '', '']
+    return ['', escapeSpreadsheetText(title), '', '', total, '', '', '']
   })
   const otherRefunds = sumOtherRefunds(sales)
-  const refundRows = otherRefunds === 0 ? [] : [['', 'other refunds and chargebacks', '', '', '', otherRefunds, '']]
+  const refundRows = otherRefunds === 0 ? [] : [['', 'other refunds and chargebacks', '', '', '', otherRefunds, '', '']]
 
-  const headers = ['product', 'title', 'sold', 'returned', 'total', 'refund', 'tax code']
+  const headers = ['product', 'title', 'sold', 'returned', 'total', 'refund', 'tax code', 'exchanged']
   return formatCsv([headers, ...productRows, ...adjustmentRows, ...refundRows], decimalSeparator)
 }
 

@@ -15,6 +15,7 @@ import {
   toLoggedOrder,
   wasPaid,
 } from '@bazaar/contract'
+import { getReplacementReference } from '@bazaar/contract/rules/replacements'
 import { BitPackedColumn, binarySearch, Uint32Column } from '../../util/columns.ts'
 import { type OrderFlag, OrderFlags } from './order-flags.ts'
 import { OrderSearchIndex } from './order-search-index.ts'
@@ -259,6 +260,13 @@ export class OrderTable {
     }
 
     return history
+  }
+
+  /** All entries of the orders that replace items of this one. */
+  readReplacementEntries(original: number): (LogEntry & OrderLogEvent)[] {
+    const candidates = new Set(this.searchIndex.find('reference', getReplacementReference(original)))
+    const entries = [...candidates].flatMap(number => this.readOrderEntries(number))
+    return entries.filter(({ replaces }) => replaces?.order === original)
   }
 
   /** All of an order's `order` entries, newest first. */

@@ -9,6 +9,8 @@ interface SkuTotal {
   name: string
   title: string
   units: number
+  /** The units sent in exchanges, less those that were replaced. They aren't part of `units`. */
+  exchanged: number
   amount: number
 }
 
@@ -25,10 +27,10 @@ export function listProductTotals(
   listingsBySku: ReadonlyMap<string, ListingOutline>,
 ): ProductTotal[] {
   const skus = sales
-    .map(({ name, title = name, sold, returned, total, refund }) => {
-      return { name, title, units: sold - returned, amount: sumAmounts([total, -refund]) }
+    .map(({ name, title = name, sold, returned, total, refund, exchanged = 0 }) => {
+      return { name, title, units: sold - returned, exchanged, amount: sumAmounts([total, -refund]) }
     })
-    .filter(({ units, amount }) => units !== 0 || amount !== 0)
+    .filter(({ units, exchanged, amount }) => units !== 0 || exchanged !== 0 || amount !== 0)
 
   const products: ProductTotal[] = []
   for (const [listing, group] of Map.groupBy(skus, ({ name }) => listingsBySku.get(name))) {
@@ -49,6 +51,7 @@ function sumVariants(listing: ListingOutline, skus: readonly SkuTotal[]): Produc
     name: variants[0]?.name ?? '',
     title: listing.title,
     units: variants.reduce((sum, { units }) => sum + units, 0),
+    exchanged: variants.reduce((sum, { exchanged }) => sum + exchanged, 0),
     amount: sumAmounts(variants.map(({ amount }) => amount)),
     variants,
   }

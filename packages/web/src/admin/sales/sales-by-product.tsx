@@ -2,7 +2,7 @@ import type { Sales } from '@bazaar/client'
 import { useState } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
 import { useAsyncData } from '../../shared/ui/hooks.ts'
-import { formatCurrency } from '../state/format.ts'
+import { formatCurrency, formatSignedInteger } from '../state/format.ts'
 import { customListings, listingsBySku, loadListings } from '../state/listing-state.ts'
 import { userCan } from '../state/shop-info.ts'
 import { Button } from '../ui/button.tsx'
@@ -55,7 +55,7 @@ export function SalesByProduct({ report }: { report: Sales }) {
 }
 
 function ProductRow({ product, isPrintOnly }: { product: ProductTotal; isPrintOnly: boolean }) {
-  const { name, title, units, amount, variants } = product
+  const { name, title, amount, variants } = product
 
   return (
     <li class={isPrintOnly ? 'print-only' : undefined}>
@@ -63,7 +63,7 @@ function ProductRow({ product, isPrintOnly }: { product: ProductTotal; isPrintOn
         {!isPrintOnly && <Thumbnail sku={name} />}
         <span class="grow">
           {title}
-          <small>{describeUnits(units)}</small>
+          <small>{describeUnits(product)}</small>
         </span>
         <span class="money">{formatCurrency(amount)}</span>
       </div>
@@ -73,7 +73,7 @@ function ProductRow({ product, isPrintOnly }: { product: ProductTotal; isPrintOn
             <li key={variant.name} class="row">
               <span class="grow">
                 {variant.title}
-                <small>{describeUnits(variant.units)}</small>
+                <small>{describeUnits(variant)}</small>
               </span>
               <span class="money">{formatCurrency(variant.amount)}</span>
             </li>
@@ -84,8 +84,12 @@ function ProductRow({ product, isPrintOnly }: { product: ProductTotal; isPrintOn
   )
 }
 
-const describeUnits = (units: number): string =>
-  units < 0 ? t('{count} returned', { count: -units }) : t('{count} sold', { count: units })
+function describeUnits({ units, exchanged }: Pick<ProductTotal, 'units' | 'exchanged'>): string {
+  const sales = units < 0 ? t('{count} returned', { count: -units }) : t('{count} sold', { count: units })
+  return exchanged === 0
+    ? sales
+    : `${sales} · ${t('{units} from exchanges', { units: formatSignedInteger(exchanged) })}`
+}
 
 /** Leads from the products to the net sales. */
 function ProductSums({ report }: { report: Sales }) {

@@ -29,6 +29,7 @@ export function joinReports(earlier: Sales, later: Sales): Sales {
       ...rows[0],
       name,
       ...sumFields(rows, ['sold', 'returned', 'total', 'refund']),
+      exchanged: rows.reduce((sum, { exchanged = 0 }) => sum + exchanged, 0),
     })),
     payments: reports.flatMap(({ payments = [] }) => payments),
     from: earlier.from,
