@@ -72,7 +72,7 @@ t.test("a packer's count can't put units on sale", async t => {
 })
 
 t.test('a packer can put back what only their own counts have removed, also after a restart', async t => {
-  const { name, adjust } = await addOrderedProduct()
+  const { name, read, adjust } = await addOrderedProduct()
   const invite = async name => bearer((await shop.requestOrThrow('POST', '/tokens', { name, may: ['orders'] })).token)
   const [pat, sam] = [await invite('pat'), await invite('sam')]
   const tryCount = async (counted, seen, token) => (await adjust(count(counted, seen), token)).status
@@ -89,9 +89,10 @@ t.test('a packer can put back what only their own counts have removed, also afte
   t.hasStrict((await adjust(count(9, 6), pat)).data, { quantity: 6, onShelf: 9 })
 
   for (const [body, token] of [[count(5, 5), sam], [count(5, 5)], [{ quantity: -1 }]]) {
-    await adjust(count(9, (await shop.requestOrThrow('GET', `/products/${name}`)).onShelf))
+    await adjust(count(9, (await read()).onShelf))
     await tryCount(5, 9, pat)
-    const { onShelf } = (await adjust(body, token)).data
+    await adjust(body, token)
+    const { onShelf } = await read()
     t.equal(await tryCount(onShelf + 1, onShelf, pat), 403, `after someone else's ${JSON.stringify(body)}`)
   }
 })
