@@ -358,8 +358,14 @@ async function sellAndExchange(quantity: number, wasReturned: boolean) {
   return sale
 }
 
-// A refund has three steps: the L's return, the M's return or the end of its waiver, and the money. The customer has
-// two Ls, so that the shop would accept a second refund.
+async function refundWhatIsDue(tab: Page): Promise<void> {
+  await tab.getByText('You owe the customer €30.00').waitFor()
+  await button(tab, 'Refund €30.00').click()
+  await submit(tab)
+}
+
+// A refund has two steps: the L's return and the money. The customer has two Ls, so that the shop would accept a second
+// refund.
 for (const wasReturned of [false, true]) {
   const sales = wasReturned ? '2/2' : '2/1'
   const testRefund = (mishap: string, refund: (t: Test, tab: Page, sale: ShirtSale) => Promise<void>) =>
@@ -375,25 +381,29 @@ for (const wasReturned of [false, true]) {
     await waitForClose(tab)
   })
 
-  for (const steps of [1, 2]) {
-    testRefund(`the tab closes before step ${steps + 1}`, async (t, tab, { number, readFigures }) => {
-      await closeAfter(tab, steps)
-      t.hasStrict(await readFigures(), { stock: '5/5/4', due: steps === 1 ? 0 : 30, refundedInStripe: 0 })
+  testRefund('the tab closes before the money', async (t, tab, { number, readFigures }) => {
+    await closeAfter(tab, 1)
+    t.hasStrict(await readFigures(), { stock: '5/5/4', due: 30, refundedInStripe: 0 })
+    await refundWhatIsDue(await openTab(t, `orders/${number}`))
+  })
 
-      const next = await openTab(t, `orders/${number}`)
-      if (steps === 1 && wasReturned) {
-        await finishStep(next, 'A replacement is back.', 'Mark as not settled')
-        await finishStep(next, 'its refund still shows as due', 'Mark €30.00 as settled')
-      } else if (steps === 1) {
-        await finishStep(next, 'is back, but this order doesn’t show its refund as due yet', 'Record return')
-      }
-      await next.getByText('You owe the customer €30.00').waitFor()
-      await button(next, 'Refund €30.00').click()
-      await submit(next)
-    })
-  }
+  t.test(`the order offers the rest if a program returns an L${wasReturned ? ' for a returned M' : ''}`, async t => {
+    const { number, L, change, readFigures } = await sellAndExchange(2, wasReturned)
+    await change(number + 1, { lines: [{ name: L, returned: 1 }] })
+    t.hasStrict(await readFigures(), { stock: '5/5/4', due: 0 })
 
-  for (const steps of [0, 1, 2]) {
+    const tab = await openTab(t, `orders/${number}`)
+    if (wasReturned) {
+      await finishStep(tab, 'A replacement is back.', 'Mark as not settled')
+      await finishStep(tab, 'its refund still shows as due', 'Mark €30.00 as settled')
+    } else {
+      await finishStep(tab, 'is back, but this order doesn’t show its refund as due yet', 'Record return')
+    }
+    await refundWhatIsDue(tab)
+    t.strictSame(await readFigures(), figures('5/5/4', 0, sales, 30))
+  })
+
+  for (const steps of [0, 1]) {
     testRefund(`another tab overtakes it before step ${steps + 1}`, async (t, tab, { number }) => {
       // Both tabs have passed their checks before either changes anything.
       const other = await pickItem(t, number)
@@ -404,7 +414,7 @@ for (const wasReturned of [false, true]) {
 
       await overtakenStep.continue()
       await tab.locator('form[aria-busy=true]').waitFor({ state: 'detached' })
-      t.equal(await tab.getByText(/in the meantime/).count(), steps < 2 ? 1 : 0)
+      t.equal(await tab.getByText(/in the meantime/).count(), steps === 0 ? 1 : 0)
     })
   }
 }
@@ -421,27 +431,30 @@ t.test('Return items and Cancel order take back the L', async t => {
   t.strictSame(await readFigures(), figures('5/5/5', 0, '2/2', 65))
 })
 
-t.test('an open order shows a hold, and asks for a count, once an integration cancels the original', async t => {
-  const { number, replace, change } = await sell()
-  const replacement = await replace()
-  await visit(`orders/${replacement}`)
-  await button(page, 'Old item is back').waitFor()
-  await change(number, { state: 'cancelled' })
+t.test(
+  'an open order shows a hold, and asks about the replacement, once an integration cancels the original',
+  async t => {
+    const { number, replace, change } = await sell()
+    const replacement = await replace()
+    await visit(`orders/${replacement}`)
+    await button(page, 'Old item is back').waitFor()
+    await change(number, { state: 'cancelled' })
 
-  await page.getByText('This replacement is on hold.').waitFor()
-  await page.getByText('its stock may be wrong. Count it.').waitFor()
-  t.equal(await button(page, 'Remove items').or(button(page, 'Old item is back')).count(), 0)
-  t.equal(await button(page, 'Mark as shipped').count(), 1, 'the seller may still owe it')
+    await page.getByText('This replacement is on hold.').waitFor()
+    await page.getByText('Check whether the customer should keep its replacement.').waitFor()
+    t.equal(await button(page, 'Remove items').or(button(page, 'Old item is back')).count(), 0)
+    t.equal(await button(page, 'Mark as shipped').count(), 1, 'the seller may still owe it')
 
-  await page.locator('.more-actions').getByRole('link', { name: 'Packing slip' }).click()
-  await page.locator('.slip').waitFor()
-  t.equal(await page.getByText(`Order #${replacement} is on hold because`).count(), 1)
+    await page.locator('.more-actions').getByRole('link', { name: 'Packing slip' }).click()
+    await page.locator('.slip').waitFor()
+    t.equal(await page.getByText(`Order #${replacement} is on hold because`).count(), 1)
 
-  await page.evaluate("dispatchEvent(new Event('beforeprint'))")
-  await change(replacement, { state: 'cancelled' })
-  await visit('ship')
-  await page.getByText(`Throw away #${replacement},`).waitFor()
-})
+    await page.evaluate("dispatchEvent(new Event('beforeprint'))")
+    await change(replacement, { state: 'cancelled' })
+    await visit('ship')
+    await page.getByText(`Throw away #${replacement},`).waitFor()
+  },
+)
 
 t.test("the customer's page shows the replacement, with its tracking first", async t => {
   const sale = await sell()

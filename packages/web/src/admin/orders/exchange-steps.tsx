@@ -21,7 +21,7 @@ type Props = { order: OrderDetails; items: readonly Item[]; controls: OrderContr
 
 export function ExchangeSteps({ order, items, controls }: Props) {
   const isBusy = controls.isBusy || hasPendingRequest('/orders')
-  const steps = [...items.flatMap(item => listItemSteps(order, item, items)), ...listMoneySteps(order, items)]
+  const steps = [...items.flatMap(item => listItemSteps(order, item)), ...listMoneySteps(order, items)]
 
   // A slow double click would restock two units. With its text in the key, the notice is replaced after the first,
   // and the admin ignores a second click that lands on a new element.
@@ -35,15 +35,18 @@ export function ExchangeSteps({ order, items, controls }: Props) {
   ))
 }
 
-function listItemSteps(shown: OrderDetails, item: Item, items: readonly Item[]): Step[] {
+function listItemSteps(shown: OrderDetails, item: Item): Step[] {
   const { order, line, paidLine, kept, old, away, unrecorded } = item
   const product = getLineTitle(line)
-  if (kept < 0)
-    return [{ text: t('{product} was both replaced and returned, so its stock may be wrong. Count it.', { product }) }]
-
   const steps: Step[] = []
-  const mayBeRestocked = items.some(other => other.paidLine === paidLine && other.kept < 0)
-  if (old && away > 0 && !mayBeRestocked && (!shown.replaces || shown.number === order.number)) {
+  if (kept < 0)
+    steps.push({
+      text: t('{product} was both replaced and returned. Check whether the customer should keep its replacement.', {
+        product,
+      }),
+    })
+
+  if (old && away > 0 && (!shown.replaces || shown.number === order.number)) {
     const text = t('Replaced, and not back in stock: {units} × {product}', {
       units: away,
       product: getProductTitle(old.sku),
