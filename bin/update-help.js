@@ -16,6 +16,9 @@ const subcommands = ['deploy check', 'deploy units']
 // Without a current build, the launcher would respond with the saved files.
 if (spawnSync(launcher, ['install'], { stdio: 'inherit' }).status !== 0) process.exit(1)
 
+// The help shows this variable as the default of --data.
+delete process.env.BAZAAR_DATA
+
 const overview = readFileSync(join(import.meta.dirname, 'help.txt'), 'utf8')
 const commands = [...(overview.match(/(?<=^ {2})[a-z]+/gm) ?? []), ...subcommands].map(command => command.split(' '))
 const helpByFile = new Map(

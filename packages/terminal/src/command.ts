@@ -228,12 +228,17 @@ export function formatCommandHelp<Definitions extends ArgumentDefinitions>(
   if (options.length > 0) usage.push('[OPTIONS]')
 
   const rows = [...positionals, ...options].map(([name, definition]) => {
-    const defaultNote = definition.type === 'string' && definition.default ? ` (default: ${definition.default})` : ''
-    return [name, [formatHelpLabel(name, definition), definition.description + defaultNote]] as const
+    return [name, [formatHelpLabel(name, definition), definition.description + formatDefaultNote(definition)]] as const
   })
   const table = formatHelpSections(new Map(rows), meta.optionGroups ?? {})
 
   return `${meta.description}\n\nUsage: ${usage.join(' ')}\n\n${table}`.trimEnd()
+}
+
+/** A variable replaces the default, as `BAZAAR_DATA` does on an EC2 instance. Options for secrets have no default. */
+function formatDefaultNote(definition: ArgumentDefinition): string {
+  if (definition.type !== 'string' || !definition.default) return ''
+  return ` (default: ${(definition.variable && process.env[definition.variable]) || definition.default})`
 }
 
 function formatHelpLabel(name: string, definition: ArgumentDefinition): string {

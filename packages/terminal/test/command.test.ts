@@ -84,3 +84,20 @@ Storage:
             where to back up`,
   )
 })
+
+t.test(
+  'the help shows the default that a variable sets, but never the value of an option without a default',
+  async t => {
+    t.intercept(process, 'env', { value: { ...process.env, SHOP_DATA: '/var/lib/shop', SHOP_PASSWORD: 'sesame' } })
+    const args = {
+      data: { type: 'string', valueHint: 'DIR', description: 'directory', default: './data', variable: 'SHOP_DATA' },
+      password: { type: 'string', valueHint: 'TEXT', description: 'password', variable: 'SHOP_PASSWORD' },
+    } as const
+
+    const help = formatCommandHelp({ meta: { name: 'up', description: 'Starts.' }, args, run() {} })
+    t.strictSame(help.split('\n').slice(-2), [
+      '  --data DIR       directory (default: /var/lib/shop)',
+      '  --password TEXT  password',
+    ])
+  },
+)

@@ -36,11 +36,14 @@ const defaultClassroomDirectory = './class-data'
 
 type ShopOptions = Omit<ClusterSettings, 'buildDirectory'> & { data: string; skippedProducts: SkippedProduct[] }
 
+const defaultDirectoryText =
+  process.env[dataOption.data.variable] || `${dataOption.data.default}, or ${defaultClassroomDirectory} with --class`
+
 const upArguments = {
   data: {
     type: 'string',
     valueHint: 'DIR',
-    description: `the shop's data directory (default: ${dataOption.data.default}, or ${defaultClassroomDirectory} with --class)`,
+    description: `the shop's data directory (default: ${defaultDirectoryText})`,
     variable: dataOption.data.variable,
   },
   ...createSettingOptions(shopSettings),
