@@ -14,7 +14,7 @@ import { repoRoot } from '../support/exec.ts'
 import { S3Server, s3SkipReason } from '../support/s3-server.ts'
 import { isSoak, skipUnlessSoak } from '../support/soak.ts'
 import { waitFor } from '../support/wait.ts'
-import { testCommands, testLostLog, testStoppedShop } from './instance-commands.ts'
+import { testCommands, testHeldPort, testLostLog, testStoppedShop } from './instance-commands.ts'
 
 /** Speed goals. Only a soak checks them, because it runs this test by itself. */
 const firstBootGoalMs = 90_000
@@ -208,10 +208,16 @@ export async function testEc2Instance(t: Test, image: BaseImage, directory: stri
   })
 
   await step('every command works, or refuses with advice for the units', t => testCommands(t, instance))
+  await step('the port stays open during a restart, and closes when the frontend is stopped', t =>
+    testHeldPort(t, instance),
+  )
   await step('a stopping shop answers its last requests, and then says how to start it', t =>
     testStoppedShop(t, instance),
   )
-  await step('a shop that has lost every log stays closed until they are back', t => testLostLog(t, instance))
+  await step('a shop that has lost every log stays closed until they are back, or its advice is followed', async t => {
+    await testLostLog(t, instance)
+    t.strictSame(await fetchPlacedOrders(), placedOrders)
+  })
 
   await step("the guide's commands archive old orders", async t => {
     t.match(

@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { shellQuote } from '@bazaar/contract'
 import type { Test } from 'tap'
 import { assertShape } from '../support/assert-shape.ts'
 import type { MockEc2Instance } from '../support/deploy/mock-ec2-instance.ts'
@@ -11,12 +12,16 @@ const stop = "systemctl stop bazaar.target 'bazaar-*'"
 const startAdvice = /with: sudo systemctl start bazaar\.target\n/
 const stopAdvice = /sudo systemctl stop bazaar\.target 'bazaar-\*'/
 
+/** The exit status of curl. */
+const connectionRefused = 7
+
 /** These start their own shops, or work on a clone. */
 const commandsWithoutShop = ['bench', 'chaos', 'install', 'test']
 
 /** What each command does beside the running shop, in this order. */
 const expectations: [commandLine: string, status: number, output: RegExp][] = [
   ['status', 0, /^http:\/\/127\.0\.0\.1:80 {2}order-\d leads {2}\/var\/lib\/bazaar\n/],
+  ['status --help', 0, /\(default: \/var\/lib\/bazaar\)/],
   ['logs order-2', 0, /^(?!.*bazaar-order-1\[).*bazaar-order-2\[\d+\]: /s],
   ['logs order-9', 2, /available logs: order-1, order-2, order-3, catalog-1, frontend-1\n/],
   ['login', 0, /replace the IP address.*\/shop#code=[\w-]+\n$/s],
@@ -40,12 +45,13 @@ const expectations: [commandLine: string, status: number, output: RegExp][] = [
   ['start', 2, /to start the shop, use: sudo systemctl start bazaar\.target\n/],
   ['pause leader', 0, /^order-\d paused\n$/],
   ['resume leader', 0, /^order-\d resumed\n$/],
-  ['restart', 0, /^(order-\d restarted\n){3}catalog-1 restarted\nfrontend-1 restarted\n$/],
+  ['restart catalog-1', 0, /^catalog-1 restarted\n$/],
   ['up --orders token', 2, startAdvice],
   ['up --data /proc/self/root/var/lib/bazaar/', 2, startAdvice],
   ['service install', 2, startAdvice],
+  ['service uninstall', 2, stopAdvice],
   ['down', 2, stopAdvice],
-  ['upgrade', 2, /bazaar deploy update COMMIT\n.*remove them with: sudo systemctl disable /],
+  ['upgrade', 2, /bazaar deploy update COMMIT\nfor another shop, pass --data\n$/],
   ['recover', 1, stopAdvice],
   ['restore /root/shop.copy', 2, stopAdvice],
   ['deploy status', 2, /run this in a clone/],
@@ -56,8 +62,14 @@ function createShell(instance: MockEc2Instance) {
     const text = await instance.exec('bash', '-c', `cd /tmp; (${script}) 2>&1; printf '%3d' $?`)
     return { status: Number(text.slice(-3)), output: text.slice(0, -3) }
   }
+  /** Runs a command line as Session Manager's user would: in `sh`, with sudo, and unable to list the data directory. */
+  const paste = (commandLine: string) =>
+    run(`
+      id ssm-user >/dev/null 2>&1 || useradd ssm-user
+      echo 'ssm-user ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/ssm-user
+      runuser -u ssm-user -- sh -c ${shellQuote(commandLine)}`)
   const waitForSuccess = (script: string) => waitFor(script, async () => (await run(script)).status === 0)
-  return { run, waitForSuccess, waitUntilReady: () => waitForSuccess('curl -fs http://127.0.0.1/ready') }
+  return { run, paste, waitForSuccess, waitUntilReady: () => waitForSuccess('curl -fs http://127.0.0.1/ready') }
 }
 
 export async function testCommands(t: Test, instance: MockEc2Instance): Promise<void> {
@@ -77,6 +89,39 @@ export async function testCommands(t: Test, instance: MockEc2Instance): Promise<
   t.strictSame(await run('find /var/lib/bazaar ! -user bazaar'), { status: 0, output: '' })
   await waitUntilReady()
   t.match((await run('bazaar status')).output, 'anyone can order')
+}
+
+export async function testHeldPort(t: Test, instance: MockEc2Instance): Promise<void> {
+  const { run, waitForSuccess, waitUntilReady } = createShell(instance)
+  await run(`
+    curl -X PUT -H "authorization: Bearer $(cat /var/lib/bazaar/admin-token)" \\
+      -d '{"price":1,"quantity":99999}' http://127.0.0.1/products/Pin`)
+
+  // Each order is on a new connection. The file gets its HTTP status, which is 000 if there was no response.
+  const orders = run(String.raw`
+    until [ -e stop-orders ]; do
+      curl -so /dev/null -w '%{http_code}\n' -d '{"name":"Pin","quantity":1}' http://127.0.0.1/orders >>statuses
+    done`)
+  await waitForSuccess('test -s statuses')
+
+  assertShape(t, await run('bazaar restart'), {
+    status: 0,
+    output: /^(order-\d restarted\n){3}catalog-1 restarted\nfrontend-1 restarted\n$/,
+  })
+  t.equal((await run('sort -u statuses')).output, '200\n', 'the restart failed no order')
+
+  // The orders that keep arriving must not start the frontend again.
+  for (const command of ['systemctl stop bazaar-frontend-1', 'bazaar kill frontend-1 --hold']) {
+    t.equal((await run(command)).status, 0, command)
+    await waitForSuccess(`curl -s http://127.0.0.1/ready; test $? = ${connectionRefused}`)
+    t.notMatch((await run('systemctl is-active bazaar-frontend-1.{service,socket}')).output, /^activ/m, command)
+
+    t.equal((await run('bazaar start frontend-1')).status, 0)
+    await waitUntilReady()
+  }
+
+  await run('touch stop-orders')
+  await orders
 }
 
 export async function testStoppedShop(t: Test, instance: MockEc2Instance): Promise<void> {
@@ -115,7 +160,7 @@ export async function testStoppedShop(t: Test, instance: MockEc2Instance): Promi
 }
 
 export async function testLostLog(t: Test, instance: MockEc2Instance): Promise<void> {
-  const { run, waitForSuccess, waitUntilReady } = createShell(instance)
+  const { run, paste, waitForSuccess, waitUntilReady } = createShell(instance)
 
   // The running replicas still have the deleted files open.
   await run('rm /var/lib/bazaar/order-?/log.jsonl')
@@ -133,4 +178,13 @@ export async function testLostLog(t: Test, instance: MockEc2Instance): Promise<v
   await run(`${stop}; rm -r /var/lib/bazaar/order-?; mv /root/lost/order-[12] /var/lib/bazaar; ${start}`)
   await waitUntilReady()
   await waitForSuccess("bazaar status | grep -E '^order-3 +up +follower'")
+
+  // This time the logs are gone for good, and the other files of the replicas and the catalog remain.
+  await run(`bazaar backup /root/last.copy; ${stop}; rm /var/lib/bazaar/order-?/log.jsonl; ${start}`)
+  for (const id of [1, 2, 3]) await waitForSuccess(`systemctl is-failed bazaar-order-${id}`)
+  await waitForSuccess('bazaar status')
+
+  const advice = /sudo .* restore BACKUP .*/.exec((await paste('sudo bazaar status')).output)?.[0] ?? 'false'
+  assertShape(t, await paste(advice.replace('BACKUP', '/root/last.copy')), { status: 0, output: /restored \d+ orders/ })
+  await waitUntilReady()
 }

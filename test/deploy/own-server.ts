@@ -216,4 +216,13 @@ export async function testOwnServer(t: Test, image: BaseImage, directory: string
     await reinstall("--domain ''")
     t.notMatch(await readDropIns(), caddyDropInPath)
   })
+
+  await step('`service uninstall` prints the commands that remove the service and keep the data', async t => {
+    const advice = await bazaar('./bin/bazaar service uninstall || true')
+    await server.runAsRoot(/^ {2}sudo .*/m.exec(advice)?.[0] ?? 'false')
+
+    const state = await server.runAsRoot('systemctl show --property=LoadState,ActiveState bazaar')
+    t.equal(state, 'LoadState=not-found\nActiveState=inactive\n')
+    t.match(await bazaar('ls data'), /^order-1$/m)
+  })
 }

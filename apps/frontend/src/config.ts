@@ -6,6 +6,9 @@ const FrontendEnv = Type.Object({
   ...commonEnvSchema,
   /** The number of listening sockets inherited from the parent, starting at descriptor 3. Overrides host and port. */
   BAZAAR_INHERITED_SOCKETS: Type.Integer({ minimum: 0, default: 0 }),
+  /** The same from systemd, for the process with the id `LISTEN_PID`. Its child processes must ignore both. */
+  LISTEN_FDS: Type.Integer({ minimum: 0, default: 0 }),
+  LISTEN_PID: Type.Integer({ minimum: 0, default: 0 }),
   /** 1 if the shop sells its own products instead of the samples. */
   BAZAAR_OWN_PRODUCTS: Type.Integer({ minimum: 0, maximum: 1, default: 0 }),
   /** The name of the supervisor's socket, which lets the admin kill processes. Empty if that isn't allowed. */
@@ -32,7 +35,7 @@ export function readFrontendConfig(variables: Readonly<Record<string, string | u
     replicaCount: env.BAZAAR_REPLICAS,
     supervised: env.BAZAAR_SUPERVISED === 1,
     isMultiNode: env.BAZAAR_ON_MACHINES === 1,
-    inheritedSockets: env.BAZAAR_INHERITED_SOCKETS,
+    inheritedSockets: env.LISTEN_PID === process.pid ? env.LISTEN_FDS : env.BAZAAR_INHERITED_SOCKETS,
     hasOwnProducts: env.BAZAAR_OWN_PRODUCTS === 1,
     supervisorName: env.BAZAAR_SUPERVISOR,
     isClassroom: env.BAZAAR_CLASS === 1,

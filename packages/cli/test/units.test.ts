@@ -71,6 +71,39 @@ t.test('the frontend may write to its backup directory, and settings stay text i
   t.notMatch(readUnit('frontend-1'), /^User=root|^ReadWritePaths="/m)
 })
 
+t.test('a socket holds the port, but only for as long as the frontend wants it', async t => {
+  t.capture(console, 'log')
+  const listPortLines = async (...args: string[]) => {
+    const directory = t.testdir({ units: {}, data: {} })
+    await runCommand(deployUnitsCommand, ['--to', `${directory}/units`, '--data', `${directory}/data`, ...args])
+
+    return readdirSync(`${directory}/units`).flatMap(name => {
+      const text = readFileSync(`${directory}/units/${name}`, 'utf8')
+      const lines =
+        text.match(/^(\w+=.*\.socket.*|.*BAZAAR_PORT.*|(ListenStream|StopWhenUnneeded|WantedBy)=.*)$/gm) ?? []
+      return lines.map(line => `${name}: ${line}`)
+    })
+  }
+
+  t.strictSame(await listPortLines(), [
+    'bazaar-frontend-1.service: Wants=bazaar-frontend-1.socket',
+    'bazaar-frontend-1.service: PartOf=bazaar-frontend-1.socket',
+    'bazaar-frontend-1.service: Environment="BAZAAR_PORT=80"',
+    'bazaar-frontend-1.socket: StopWhenUnneeded=yes',
+    'bazaar-frontend-1.socket: ListenStream=0.0.0.0:80',
+    'bazaar.target: WantedBy=multi-user.target',
+  ])
+  t.equal(
+    (await listPortLines('--host', '::', '--port', '8080'))[4],
+    'bazaar-frontend-1.socket: ListenStream=[::]:8080',
+  )
+  t.strictSame(
+    await listPortLines('--host', 'localhost'),
+    ['bazaar-frontend-1.service: Environment="BAZAAR_PORT=80"', 'bazaar.target: WantedBy=multi-user.target'],
+    "systemd can't resolve a name, so the frontend opens that port itself",
+  )
+})
+
 t.test('each directive gets an unusual path in the form that systemd reads there', async t => {
   const env = { BAZAAR_DATABASE: 'postgres://db', BAZAAR_DATA: '/srv/a\nb\\n 5%' }
   const [, unit] = renderUnitFiles([{ name: 'order-1', entry: '/opt/my $shop/main.js', env }], {

@@ -18,6 +18,7 @@ export {
 } from './data-directory.ts'
 export { ClusterError, type ClusterErrorReason } from './errors.ts'
 export {
+  areUnitsStopped,
   describeService,
   explainStoppedShop,
   findInstallation,
@@ -40,6 +41,8 @@ export {
   type ProcessSpec,
 } from './topology.ts'
 export {
+  type DeployedUnits,
+  frontendSocketUnit,
   readDeployedUnits,
   readIfPermitted,
   readServiceUnit,

@@ -1,9 +1,16 @@
 /** Knows how a shop is started, stopped, and logged, so that no message advises starting a second one. */
-import { hasListener, pathExists, socketPath } from '@bazaar/data-directory'
+import { shellQuote } from '@bazaar/contract'
+import { hasListener, localFilePath, pathExists, socketPath } from '@bazaar/data-directory'
 import { controlSocketName, listReplicaDirectories, nodeFilePath } from './data-directory.ts'
 import { formatShopCommand } from './shell.ts'
-import { readUnitProperty } from './systemctl.ts'
-import { type DeployedUnits, namesDataDirectory, readDeployedUnits, readServiceUnit } from './unit-files.ts'
+import { readUnitProperties, readUnitProperty } from './systemctl.ts'
+import {
+  type DeployedUnits,
+  getUnitName,
+  namesDataDirectory,
+  readDeployedUnits,
+  readServiceUnit,
+} from './unit-files.ts'
 
 export interface Installation {
   /** Started by hand with `up`, by a service that runs `up`, or by one systemd unit for each process. */
@@ -47,16 +54,45 @@ export async function findUnits(dataDir: string): Promise<DeployedUnits | null> 
   const units = readDeployedUnits(dataDir)
   if (units === null) return null
 
-  const isListening = (name: string) =>
-    hasListener(socketPath(dataDir, name)).catch(error => {
-      // A user who may not enter the directory still needs advice.
-      if (error.code !== 'EACCES') throw error
-    })
-  if (await isListening(controlSocketName)) return null
+  if (await isListening(dataDir, controlSocketName)) return null
   if (!namesDataDirectory(readServiceUnit().text, dataDir)) return units
 
   // Older releases let bazaar.service take over the directory. That service must still be able to start.
-  return (await Promise.all(units.processNames.map(isListening))).includes(true) ? units : null
+  const listening = await Promise.all(units.processNames.map(name => isListening(dataDir, name)))
+  return listening.includes(true) ? units : null
+}
+
+/** False if a process runs or is about to restart, and also if this user has no way to tell. */
+export async function areUnitsStopped(dataDir: string, { processNames }: DeployedUnits): Promise<boolean> {
+  const properties = readUnitProperties(processNames.map(getUnitName), ['ActiveState'])
+  const listening = await Promise.all(processNames.map(name => isListening(dataDir, name)))
+
+  return properties.every(({ ActiveState: state }, index) => {
+    if (state === undefined) return listening[index] === false
+    return ['inactive', 'failed'].includes(state) && listening[index] !== true
+  })
+}
+
+/** Returns null for a user who may not enter the directory, because that user still needs advice. */
+function isListening(dataDir: string, name: string): Promise<boolean | null> {
+  return hasListener(socketPath(dataDir, name)).catch(error => {
+    if (error.code !== 'EACCES') throw error
+    return null
+  })
+}
+
+/** What to do after the units have lost every log. Each choice is one line that any shell can run. */
+export function formatLostLogSteps(dataDir: string): string {
+  const { stopCommand, startCommand } = unitsInstallation
+  const whileStopped = (command: string) => `    ${stopCommand} && ${command} && ${startCommand}`
+
+  return [
+    "  if you still have the replicas' directories, put them back while the shop is stopped",
+    '  to restore a backup, replace BACKUP with its file or with s3://BUCKET/PREFIX, and run:',
+    whileStopped(formatShopCommand(dataDir, 'restore BACKUP')),
+    '  to begin an empty shop instead, run:',
+    whileStopped(`sudo rm ${shellQuote(localFilePath(dataDir, 'startMarker'))}`),
+  ].join('\n')
 }
 
 export function hasShopData(dataDir: string): boolean {

@@ -10,13 +10,13 @@ import {
 } from './control.ts'
 import { describeCrashLoop } from './crash-loop.ts'
 import { ClusterError, throwUnknownProcess } from './errors.ts'
-import { explainStoppedShop } from './installation.ts'
+import { explainStoppedShop, formatLostLogSteps } from './installation.ts'
 import type { ManagedProcess, ProcessState } from './managed-process.ts'
 import { readProcStat } from './startup-timeout.ts'
-import { fetchProcessStatus } from './status.ts'
+import { fetchProcessStatus, type ProcessStatus } from './status.ts'
 import { readUnitProperties, runSystemctl } from './systemctl.ts'
 import { getServiceName } from './topology.ts'
-import type { DeployedUnits } from './unit-files.ts'
+import { type DeployedUnits, getUnitName } from './unit-files.ts'
 
 type UnitProcess = Pick<ManagedProcess, 'name' | 'pid' | 'state' | 'crashLoop'>
 
@@ -48,9 +48,7 @@ export function connectUnits(dataDir: string, { url, processNames }: DeployedUni
   const status = async () => {
     const processes = await Promise.all((await listProcesses()).map(process => fetchProcessStatus(dataDir, process)))
     const replicas = processes.filter(({ name }) => getServiceName(name) === 'order')
-    if (replicas.every(({ lastIndex }) => !lastIndex)) {
-      for (const replica of replicas) replica.trouble ??= findLostLogProblem(dataDir)
-    }
+    if (replicas.every(({ lastIndex }) => !lastIndex)) reportLostLog(dataDir, replicas)
     return { processes }
   }
 
@@ -74,6 +72,16 @@ export function connectUnits(dataDir: string, { url, processNames }: DeployedUni
       },
     },
   )
+}
+
+/** Every replica reports the problem. Only the last one has the steps, so that they're printed once. */
+function reportLostLog(dataDir: string, replicas: readonly ProcessStatus[]): void {
+  const problem = findLostLogProblem(dataDir)
+  if (problem === null) return
+
+  for (const replica of replicas) {
+    replica.trouble ??= replica === replicas.at(-1) ? `${problem}\n${formatLostLogSteps(dataDir)}` : problem
+  }
 }
 
 function inspectProcesses(dataDir: string, names: readonly string[]): Promise<UnitProcess[]> {
@@ -108,8 +116,4 @@ function findCrashLoop(unit: UnitProperties, pid: number | null): string | null 
 async function waitUntilUp(dataDir: string, name: string): Promise<void> {
   await pollUntil(() => hasListener(socketPath(dataDir, name)), startTimeoutMs)
   for (const process of await inspectProcesses(dataDir, [name])) assertStarted(process)
-}
-
-function getUnitName(processName: string): string {
-  return `bazaar-${processName}`
 }

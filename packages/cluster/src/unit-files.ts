@@ -7,11 +7,13 @@ import { unescapeUnitValue } from './unit-quoting.ts'
 
 export const unitDirectory = '/etc/systemd/system'
 export const serviceUnitPath = join(unitDirectory, 'bazaar.service')
+export const frontendSocketUnit = 'bazaar-frontend-1.socket'
 
 /** A shop whose processes each have a unit, as on AWS. */
 export interface DeployedUnits {
   url: string
   processNames: string[]
+  replicaCount: number
   usesDatabase: boolean
   /** The SSM parameter from which each boot takes the owner's token, if there is one. */
   tokenParameter: string | undefined
@@ -31,6 +33,7 @@ export function readDeployedUnits(dataDir: string): DeployedUnits | null {
   return {
     url: buildFrontendUrl(read('BAZAAR_HOST') ?? '', Number(read('BAZAAR_PORT')), Boolean(read('BAZAAR_TLS_CERT'))),
     processNames: target.match(/(?<=bazaar-)\w+-\d+(?=\.service)/g) ?? [],
+    replicaCount: Number(read('BAZAAR_REPLICAS')),
     usesDatabase: /^EnvironmentFile=/m.test(readIfPermitted(join(unitDirectory, 'bazaar-order-1.service'))),
     tokenParameter: read('ADMIN_TOKEN_PARAMETER'),
     parameterRegion: read('PARAMETER_REGION'),
@@ -43,6 +46,10 @@ export function readServiceUnit(): { path: string; text: string } {
   const path = readUnitProperty('bazaar', 'FragmentPath') || serviceUnitPath
   // Older releases left the unit's mode to root's umask, so other users may be unable to read it.
   return { path, text: readIfPermitted(path) }
+}
+
+export function getUnitName(processName: string): string {
+  return `bazaar-${processName}`
 }
 
 export function namesDataDirectory(unitText: string, dataDir: string): boolean {

@@ -1,44 +1,32 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { readFileSync, writeFileSync } from 'node:fs'
+import { writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
-import { delimiter, join } from 'node:path'
+import { join } from 'node:path'
 import { socketPath } from '@bazaar/data-directory'
 import t, { type Test } from 'tap'
+import { mockSystemctl } from '../../../test/support/mock-systemctl.ts'
 import { createTempDirectory } from '../../../test/support/temp-directory.ts'
 import { waitFor } from '../../../test/support/wait.ts'
 import { readProcStat } from '../src/startup-timeout.ts'
 import { connectUnits } from '../src/unit-control.ts'
-
-/** Answers `show` from the files UNIT.pid, and records every other command. The file `failure` makes it fail. */
-const mockSystemctl = `#!/bin/sh
-cd "$(dirname "$0")"
-if [ -e failure ]; then cat failure >&2; exit 1; fi
-if [ "$1" != show ]; then echo "$*" >>calls; exit; fi
-for unit; do
-  case $unit in bazaar-*) printf 'MainPID=%s\\n\\n' "$(cat "$unit.pid" 2>/dev/null || echo 0)" ;; esac
-done
-`
 
 /** No process has this id, so it never counts as paused. */
 const unusedPid = 99_999_999
 
 function setUpUnits(t: Test) {
   const directory = createTempDirectory()
-  const write = (name: string, text: string) => writeFileSync(join(directory, name), text, { mode: 0o755 })
-  write('systemctl', mockSystemctl)
-  write('calls', '')
-
-  const { PATH } = process.env
-  process.env.PATH = directory + delimiter + PATH
-  t.teardown(() => {
-    process.env.PATH = PATH
-  })
-
+  const systemctl = mockSystemctl(t)
   const processNames = ['order-1', 'catalog-1', 'frontend-1']
-  const units = { url: 'http://127.0.0.1:80', processNames, usesDatabase: false, tokenParameter: undefined }
+  const units = {
+    url: 'http://127.0.0.1:80',
+    processNames,
+    replicaCount: 1,
+    usesDatabase: false,
+    tokenParameter: undefined,
+  }
   const control = connectUnits(directory, units)
-  const setPid = (name: string, pid: number) => write(`bazaar-${name}.pid`, String(pid))
+  const setPid = (name: string, pid: number) => systemctl.setProperties(`bazaar-${name}`, { MainPID: pid })
 
   const startProcess = async (name: string, status: object = {}) => {
     setPid(name, unusedPid)
@@ -48,11 +36,11 @@ function setUpUnits(t: Test) {
   }
 
   return {
+    ...systemctl,
+    directory,
     control,
-    write,
     setPid,
     startProcess,
-    readCalls: () => readFileSync(join(directory, 'calls'), 'utf8').split('\n').slice(0, -1),
     listStates: async () => (await control.status()).processes.map(({ name, pid, state }) => [name, pid, state]),
   }
 }
@@ -74,12 +62,12 @@ t.test('a shop whose processes are all down is not running', async t => {
 })
 
 t.test('a unit keeps crashing if systemd has restarted it three times, and it has not recovered', async t => {
-  const { control, startProcess, write } = setUpUnits(t)
+  const { control, startProcess, setProperties } = setUpUnits(t)
   await startProcess('order-1')
   const findTrouble = async (pid: number, state: string, restarts: number, uptimeSeconds: number) => {
     const startedAt = Number(process.hrtime.bigint() / 1000n) - uptimeSeconds * 1e6
-    const properties = [`ActiveState=${state}`, `NRestarts=${restarts}`, `ExecMainStartTimestampMonotonic=${startedAt}`]
-    write('bazaar-catalog-1.pid', [pid, ...properties].join('\n'))
+    const properties = { MainPID: pid, ActiveState: state, NRestarts: restarts }
+    setProperties('bazaar-catalog-1', { ...properties, ExecMainStartTimestampMonotonic: startedAt })
     return (await control.status()).processes[1]?.trouble
   }
 
@@ -91,9 +79,9 @@ t.test('a unit keeps crashing if systemd has restarted it three times, and it ha
 })
 
 t.test("if systemd doesn't respond, the sockets give the states, and an action reports the error", async t => {
-  const { control, startProcess, write, listStates } = setUpUnits(t)
+  const { control, startProcess, failWith, listStates } = setUpUnits(t)
   await startProcess('catalog-1')
-  write('failure', 'Failed to connect to bus\n')
+  failWith('Failed to connect to bus')
 
   t.strictSame(await listStates(), [
     ['order-1', null, 'down'],
@@ -144,6 +132,21 @@ t.test('an action on an unknown process, or on one in the wrong state, changes n
   await t.rejects(control.start('order-1'), { message: "can't start order-1, because it is up" })
   await t.rejects(control.resume('order-1'), { message: "can't resume order-1, because it is up" })
   t.strictSame(readCalls(), [])
+})
+
+t.test('the status of a shop that has lost every log has the commands that reopen it', async t => {
+  const { control, directory, startProcess } = setUpUnits(t)
+  await startProcess('catalog-1')
+  const readTrouble = async () => (await control.status()).processes[0]?.trouble
+  t.equal(await readTrouble(), null, 'a new shop has lost nothing')
+
+  writeFileSync(join(directory, '.started'), '')
+  const [stop, start] = ["sudo systemctl stop bazaar.target 'bazaar-*'", 'sudo systemctl start bazaar.target']
+  t.strictSame((await readTrouble())?.match(/^no replica.*|sudo .*/gm), [
+    'no replica has the order log anymore, so the shop stays closed',
+    `${stop} && bazaar restore BACKUP --data ${directory} && ${start}`,
+    `${stop} && sudo rm ${directory}/.started && ${start}`,
+  ])
 })
 
 // The state comes from /proc, which only Linux has.

@@ -66,6 +66,8 @@ export const localFiles = {
   keepFormat: { path: 'keep-format', isSecret: false, isBackedUp: false },
   /** What `restore` has read so far. It is moved into place once the whole backup has proved intact. */
   restoreStaging: { path: 'restoring', isSecret: false, isBackedUp: false },
+  /** What `restore` has set aside: the remains of a shop that had lost every log. */
+  lostShop: { path: 'lost-shop-*', isSecret: false, isBackedUp: false },
   /** The output of the processes. That of `up --class` has a sign-in link. */
   processLogs: { path: 'logs', isSecret: true, isBackedUp: false },
   sockets: { path: '*.sock', isSecret: false, isBackedUp: false },

@@ -34,8 +34,5 @@ export function findLostLogProblem(dataDirectory: string): string | null {
   const logPaths = getProcessNames('order', maxReplicas).map(name => logPath(dataDirectory, name))
   if (!pathExists(markerPath(dataDirectory)) || logPaths.some(hasEntries)) return null
 
-  return (
-    'no replica has the order log anymore, so the shop stays closed; stop it, and put their directories back or ' +
-    `run: sudo bazaar restore BACKUP; to begin an empty shop instead, delete ${markerPath(dataDirectory)}`
-  )
+  return 'no replica has the order log anymore, so the shop stays closed'
 }

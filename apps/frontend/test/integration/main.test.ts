@@ -121,6 +121,14 @@ t.test('without variables, a frontend is no demo, controls no processes, and use
   t.equal(readConfig(StoreEnv, required).BAZAAR_STRIPE_URL, 'https://api.stripe.com')
 })
 
+t.test("a frontend takes systemd's sockets only if they're meant for its own process", async t => {
+  const countSockets = (pid: number) =>
+    readFrontendConfig({ ...required, LISTEN_FDS: '1', LISTEN_PID: String(pid) }).inheritedSockets
+
+  t.equal(countSockets(process.pid), 1)
+  t.equal(countSockets(process.ppid), 0)
+})
+
 t.test('HTTPS needs both a certificate and its key', async t => {
   const cert = { BAZAAR_TLS_CERT: '/tls/shop.pem' }
   const key = { BAZAAR_TLS_KEY: '/tls/shop.key' }

@@ -17,5 +17,5 @@ export async function findStartProblem(dataDirectory: string, replicaCount: numb
     if (status?.lastIndex) return null
   }
 
-  return problem
+  return `${problem}; for the steps to reopen it, run: sudo bazaar status`
 }

@@ -65,15 +65,16 @@ export const restoreCommand = defineCommand({
     const nextOrder = nextNumber === undefined ? null : parseIntegerOption('next-number', nextNumber, 1, maxOrderNumber)
     if (since !== undefined) validateArchiveDate(since)
 
-    const { replicas, database } = parseSettingOptions(restoreSettings, args)
+    const { replicas: requestedReplicas, database } = parseSettingOptions(restoreSettings, args)
     const dataDirectory = resolveDataDirectory(args.data)
     const units = await findUnits(dataDirectory)
+    const replicas = args.replicas === undefined && units !== null ? units.replicaCount : requestedReplicas
     if (units?.usesDatabase && database === '') {
       throw new CommandLineError(`the shop in ${dataDirectory} keeps its orders in a database; pass --database`)
     }
 
-    const directory = new RestoreDirectory(dataDirectory, { hasUnits: units !== null })
-    if (database === '') directory.assertNoShop()
+    const directory = new RestoreDirectory(dataDirectory, units)
+    if (database === '') await directory.assertNoShop()
 
     const source = await resolveRestoreSource(args.file)
     const removeInterruptHandler = onInterrupt(async () => directory.undo())
@@ -128,10 +129,10 @@ async function restoreToDirectory(
     const restored = await streamBackup(request, dataDirectory, target, '')
 
     // Someone may have started a shop here during the download or a prompt.
-    directory.assertNoShop()
+    const notes = [...restored.messages, ...(await directory.makeRoom())]
 
     // The settings come before the logs, so that an interrupted restore leaves no shop that is open to anyone.
-    return [...restored.messages, ...(await restoreLocalFiles(restored, dataDirectory)), ...explainPause(restored)]
+    return [...notes, ...(await restoreLocalFiles(restored, dataDirectory)), ...explainPause(restored)]
   }
 
   // A restored replica has no Raft state yet, so it can't vote. Recovery writes that state and syncs the replicas.

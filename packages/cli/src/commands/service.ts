@@ -1,10 +1,11 @@
 import { existsSync } from 'node:fs'
 import { bazaarCommand, readIfPermitted } from '@bazaar/cluster'
-import { maxPort, toFlagName } from '@bazaar/contract'
+import { maxPort, shellQuote, toFlagName } from '@bazaar/contract'
 import {
   type ArgumentValues,
   booleanOption,
   CommandLineError,
+  dataOption,
   defineCommand,
   enterDataDirectory,
   parseAction,
@@ -59,6 +60,7 @@ export const serviceCommand = defineCommand({
   },
   args: serviceArguments,
   async run({ args }) {
+    if (['uninstall', 'remove'].includes(args.action)) return explainUninstall(args.data)
     parseAction(args.action, ['install'])
     if (args.print) return printService(planService(args))
 
@@ -73,6 +75,26 @@ export const serviceCommand = defineCommand({
     await printOwnerSignInLink(plan.unit.dataDirectory)
   },
 })
+
+/** No action removes the service, so this fails with the commands that do. */
+async function explainUninstall(dataDirectory: string = dataOption.data.default): Promise<never> {
+  const installed = readInstalledUnit()
+  if (installed === null) {
+    await assertNoUnits(dataDirectory, 'service uninstall')
+    throw new CommandLineError("bazaar.service isn't installed, so there is nothing to remove")
+  }
+
+  const commands = [
+    ...(readSiteDomain() === '' ? [] : [`sudo ${bazaarCommand} service install --domain ''`]),
+    'sudo systemctl disable --now bazaar',
+    `sudo rm ${shellQuote(installed.path)}`,
+    'sudo systemctl daemon-reload',
+  ]
+  throw new CommandLineError(
+    `to stop the shop and remove its service, run:\n  ${commands.join(' && ')}\n` +
+      `its data stays in ${installed.dataDirectory}, and its options and passwords in ${serviceEnvironmentFile}`,
+  )
+}
 
 /** Combines the arguments with the installed service's options, and validates the result as `bazaar up` would. */
 function planService(args: ServiceArguments): ServicePlan {

@@ -1,39 +1,68 @@
 import { execFileSync } from 'node:child_process'
-import { readdirSync, rmdirSync, rmSync, statSync } from 'node:fs'
+import { mkdtempSync, readdirSync, renameSync, rmdirSync, rmSync, statSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { unitsInstallation } from '@bazaar/cluster'
-import { localFilePath, localFiles, pathExists } from '@bazaar/data-directory'
+import { areUnitsStopped, type DeployedUnits, unitsInstallation } from '@bazaar/cluster'
+import { shellQuote } from '@bazaar/contract'
+import { findLostLogProblem, localFilePath, localFiles, pathExists } from '@bazaar/data-directory'
 import { CommandLineError } from '@bazaar/terminal'
 import { findInstalledUnit } from '../systemd/service-unit.ts'
 
 /** The data directory of a restore. It remembers what was there before, so that a failure leaves nothing behind. */
 export class RestoreDirectory {
   readonly path: string
-  readonly #hasUnits: boolean
+  readonly #units: DeployedUnits | null
   /** Null if the directory didn't exist. */
-  readonly #existingFiles: readonly string[] | null
+  #existingFiles: readonly string[] | null
   /** The directory and its parents, as far as they didn't exist. */
   readonly #missingDirectories: string[] = []
 
-  constructor(path: string, { hasUnits = false } = {}) {
-    this.#hasUnits = hasUnits
+  constructor(path: string, units: DeployedUnits | null = null) {
+    this.#units = units
     this.path = path
     this.#existingFiles = isDirectory(path) ? readdirSync(path) : null
     for (let parent = path; !pathExists(parent); parent = dirname(parent)) this.#missingDirectories.push(parent)
   }
 
   get hasShop(): boolean {
-    return this.#findShopFile() !== undefined
+    return this.#listShopFiles().length > 0
   }
 
-  assertNoShop(): void {
-    const shopFile = this.#findShopFile()
-    if (shopFile === undefined) return
+  /** Under stopped units, the remains of a shop that has lost every log don't count, because it can't open again. */
+  async assertNoShop(): Promise<void> {
+    const shopFiles = this.#listShopFiles()
+    if (shopFiles.length === 0) return
 
-    const advice = this.#hasUnits
-      ? `to replace it, run ${unitsInstallation.stopCommand}, and move its order-* and catalog-* directories elsewhere`
-      : 'choose another directory with --data'
-    throw new CommandLineError(`${this.path} already contains a shop (${shopFile}); ${advice}`)
+    const problem = `${this.path} already contains a shop (${shopFiles[0]})`
+    if (this.#units === null) throw new CommandLineError(`${problem}; choose another directory with --data`)
+
+    // A running replica may still have its deleted log open.
+    if (!(await areUnitsStopped(this.path, this.#units))) {
+      throw new CommandLineError(`${problem}; to replace it, first stop it with: ${unitsInstallation.stopCommand}`)
+    }
+    if (findLostLogProblem(this.path) !== null) return
+
+    // The user's shell may not list the data directory, so it couldn't expand a wildcard there.
+    const paths = shopFiles.map(name => shellQuote(join(this.path, name))).join(' ')
+    const command = `sudo mv ${paths} "$(sudo mktemp -d /root/replaced-XXXX)"`
+    throw new CommandLineError(`${problem}; to replace it, first move it aside with: ${command}`)
+  }
+
+  /** Like `assertNoShop`, and then moves the remains of a lost shop out of the way. Returns messages to print. */
+  async makeRoom(): Promise<string[]> {
+    await this.assertNoShop()
+    const leftovers = this.#listShopFiles()
+    // The restored directories take these names, and must count as new to get their owner.
+    this.#existingFiles = this.#existingFiles?.filter(name => !leftovers.includes(name)) ?? null
+
+    for (const name of leftovers) removeIfEmpty(join(this.path, name))
+    const names = this.#listShopFiles()
+    if (names.length === 0) return []
+
+    // The remains may hold the only trace of orders that are newer than the backup, so they aren't deleted.
+    const lostShop = mkdtempSync(join(this.path, localFiles.lostShop.path.replace('*', '')))
+    for (const name of names) renameSync(join(this.path, name), join(lostShop, name))
+
+    return [`the remains of the lost shop are in ${lostShop}; delete them once you no longer need them`]
   }
 
   removeStagedFiles(): void {
@@ -50,9 +79,7 @@ export class RestoreDirectory {
       if (isShopFile) rmSync(join(this.path, name), { recursive: true, force: true })
     }
 
-    for (const path of this.#missingDirectories) {
-      if (isDirectory(path) && readdirSync(path).length === 0) rmdirSync(path)
-    }
+    for (const path of this.#missingDirectories) removeIfEmpty(path)
   }
 
   /** When run as root, gives the restored files to the shop's Unix user. The existing files keep their owner. */
@@ -69,8 +96,8 @@ export class RestoreDirectory {
     if (newPaths.length > 0) execFileSync('chown', ['-Rh', owner, ...newPaths])
   }
 
-  #findShopFile(): string | undefined {
-    return this.#listFiles().find(name => /^(order|catalog)-\d+$/.test(name))
+  #listShopFiles(): string[] {
+    return this.#listFiles().filter(name => /^(order|catalog)-\d+$/.test(name))
   }
 
   #listNewFiles(): string[] {
@@ -80,6 +107,10 @@ export class RestoreDirectory {
   #listFiles(): string[] {
     return isDirectory(this.path) ? readdirSync(this.path) : []
   }
+}
+
+function removeIfEmpty(path: string): void {
+  if (isDirectory(path) && readdirSync(path).length === 0) rmdirSync(path)
 }
 
 function isDirectory(path: string): boolean {

@@ -1,8 +1,10 @@
 /** The units of a deployed shop, where systemd supervises each process directly. */
+import { isIP, isIPv6 } from 'node:net'
 import { isAbsolute } from 'node:path'
 import {
   escapeUnitSpecifiers,
   escapeUnitVariables,
+  frontendSocketUnit,
   getServiceName,
   type ProcessSpec,
   quoteUnitValue,
@@ -42,6 +44,11 @@ Before=bazaar-frontend-1.service
 
 const targetUnit = 'bazaar.target'
 
+/** If the socket can't open the port, the frontend tries it, logs the error, and retries. `Requires` would give up. */
+const socketDirectives = `Wants=${frontendSocketUnit}
+PartOf=${frontendSocketUnit}
+`
+
 /** Renders a shop's systemd units. Unit files are world-readable, so they must not contain secrets. */
 export function renderUnitFiles(
   processes: readonly ProcessSpec[],
@@ -59,10 +66,52 @@ Wants=${units.map(({ name }) => name).join(' ')}
 WantedBy=multi-user.target
 `
 
-  return [{ name: targetUnit, text }, ...units]
+  const sockets = processes
+    .map(getListenAddress)
+    .filter(address => address !== null)
+    .map(address => ({ name: frontendSocketUnit, text: renderSocketUnit(address, options.dataDirectory) }))
+
+  return [{ name: targetUnit, text }, ...units, ...sockets]
 }
 
-function renderProcessUnit({ name, entry, env }: ProcessSpec, options: SystemdUnitOptions): string {
+/** Returns null for a process without a port, and for a host name, which systemd can't resolve. */
+function getListenAddress({ env }: ProcessSpec): string | null {
+  const { BAZAAR_HOST: host = '', BAZAAR_PORT: port } = env
+  if (port === undefined || isIP(host) === 0) return null
+  return isIPv6(host) ? `[${host}]:${port}` : `${host}:${port}`
+}
+
+/**
+ * Holds the port while the frontend restarts, so that new connections wait instead of being refused.
+ *
+ * Only the frontend's unit may want the socket, so that systemd closes the port in two cases. When the frontend is
+ * stopped, the next connection must not start it again. After a rollback, an older frontend opens the port itself.
+ */
+function renderSocketUnit(address: string, dataDirectory: string): string {
+  return `[Unit]
+Description=Bazaar: the port of frontend-1
+# The port is open only while the frontend runs or restarts. Don't enable this unit.
+StopWhenUnneeded=yes
+# By default, the rest of the boot would wait for this socket, and so for the data volume.
+DefaultDependencies=no
+After=network.target
+${renderVolumeDirectives(dataDirectory)}
+StartLimitIntervalSec=0
+
+[Socket]
+ListenStream=${address}
+# Keep the port open, no matter how often the frontend dies while connections wait.
+TriggerLimitIntervalSec=0
+`
+}
+
+function renderVolumeDirectives(dataDirectory: string): string {
+  return `RequiresMountsFor=${quoteUnitValueIfNeeded(dataDirectory)}
+ConditionPathIsMountPoint=${escapeUnitSpecifiers(dataDirectory)}`
+}
+
+function renderProcessUnit(spec: ProcessSpec, options: SystemdUnitOptions): string {
+  const { name, entry, env } = spec
   const { dataDirectory, user, nodePath, secretsPath, bucketKeyPath } = options
   const { BAZAAR_DATABASE: databaseUrl, ...publicEnv } = env
   const variables = Object.entries(publicEnv).map(([key, value]) => `Environment=${quoteUnitValue(`${key}=${value}`)}`)
@@ -70,6 +119,7 @@ function renderProcessUnit({ name, entry, env }: ProcessSpec, options: SystemdUn
   const isFrontend = getServiceName(name) === 'frontend'
   if (isFrontend && bucketKeyPath) variables.push(`EnvironmentFile=-${escapeUnitSpecifiers(bucketKeyPath)}`)
   const memory = isFrontend ? frontendMemoryLimits : defaultMemoryLimits
+  const portDirectives = getListenAddress(spec) === null ? '' : socketDirectives
   const backupTo = env.BAZAAR_BACKUP_TO ?? ''
   const backupDirectoryDirectives = isAbsolute(backupTo) ? renderBackupDirectoryDirectives(backupTo) : ''
 
@@ -77,9 +127,8 @@ function renderProcessUnit({ name, entry, env }: ProcessSpec, options: SystemdUn
 Description=Bazaar: ${name}
 PartOf=${targetUnit}
 After=network.target
-${isFrontend ? '' : stopOrderDirectives}# Without the data volume, the process would write to the empty mount point.
-RequiresMountsFor=${quoteUnitValueIfNeeded(dataDirectory)}
-ConditionPathIsMountPoint=${escapeUnitSpecifiers(dataDirectory)}
+${portDirectives}${isFrontend ? '' : stopOrderDirectives}# Without the data volume, the process would write to the empty mount point.
+${renderVolumeDirectives(dataDirectory)}
 # Always restart, no matter how often the process dies.
 StartLimitIntervalSec=0
 
