@@ -70,14 +70,19 @@ tap.test('the tags group the operations as the client guide groups the methods',
 })
 
 tap.test("every response's example matches its schema, and has no undocumented member", async t => {
+  const mismatches: string[] = []
   for (const [route, { responses }] of operations) {
     const [method, path] = route.split(' ')
     for (const { value } of Object.values(responses[200].content['application/json']?.examples ?? {})) {
       const response = { statusCode: 200, headers: { 'content-type': 'application/json' }, body: JSON.stringify(value) }
-      const advice = `${route}: if not, add examples to the response's members, or a responseExample to the route`
-      t.doesNotThrow(() => assertResponseMatchesSpec(method, path, response), advice)
+      try {
+        assertResponseMatchesSpec(method, path, response)
+      } catch (error) {
+        mismatches.push(error.message)
+      }
     }
   }
+  t.strictSame(mismatches, [], "if not, add examples to the response's members, or a responseExample to the route")
 })
 
 tap.test('every body that is not a file has `examples`, which the viewer needs', async t => {
