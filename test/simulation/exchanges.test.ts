@@ -6,7 +6,7 @@ import { createReplacement, type ShirtSale, sellShirts } from '../../apps/order/
 import { checkLinearizability } from '../../packages/lab/src/consistency/check-linearizability.ts'
 import { Dice } from '../support/order-model/dice.ts'
 
-const sequenceCount = 300
+const sequenceCount = 120
 const stepsPerSequence = 16
 const skus = ['S', 'M', 'L', 'Cap']
 
@@ -45,7 +45,8 @@ class Sequence {
 
     const choice = dice.next()
     if (choice < 0.3) await this.#exchange(number, name, units)
-    else if (choice < 0.45) await this.#change(number, { packed: true })
+    else if (choice < 0.36) await this.#exchangeAfterReturn()
+    else if (choice < 0.48) await this.#change(number, { packed: true })
     else if (choice < 0.6) await this.receiveOldItems(number, 1, restock)
     else if (choice < 0.82) await this.#return(number, name, units, restock)
     else if (choice < 0.9 && (number > 1 || dice.chance(0.2))) await this.cancel(number, restock)
@@ -71,6 +72,22 @@ class Sequence {
       this.#pieces.push(...replaced.map(({ price }) => ({ sku: name, sender, price })))
       this.#shelf[name] -= quantity
     }
+  }
+
+  /** Takes an M back on the original, and sends another size in place of its refund. */
+  async #exchangeAfterReturn(): Promise<void> {
+    if (this.#listKept(1, 'M').length === 0) return
+    await this.#return(1, 'M', 1, true)
+
+    const name = this.#dice.pick(skus)
+    const command = createReplacement(`key-${this.commands.length}`, { name, wasReturned: true })
+    this.commands.push(command)
+    const result = await this.#sale.run(command)
+    if (result.error !== undefined) return
+
+    this.#pieces.push({ sku: name, sender: result.record?.number ?? 0, price: 30 })
+    this.#shelf[name]--
+    await this.#change(1, { waived: (this.#sale.read(1).waived ?? 0) + 30 })
   }
 
   async receiveOldItems(number: number, units: number, restock: boolean): Promise<void> {

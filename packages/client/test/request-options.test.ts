@@ -246,10 +246,16 @@ export const accepted: OrderChange[] = [
   { lines: cart.lines, extras },
   { lines: [{ name: 'Tux', returned: 1 }], restock: false },
   { state: 'cancelled', restock: false, ifState: 'placed' },
+  { state: 'cancelled', updateOriginal: true },
   ...[{ hold: 60 }, { refunded: 5 }, { packed: true }, { data: { packer: 'anna', note: null } }],
 ]
 
 export const applyAccepted = (shop: BazaarClient) => accepted.map(change => shop.changeOrder(7, change))
+
+export const changeReplacement = (shop: BazaarClient) => [
+  shop.changeOrder(8, { back: [1], restock: false }),
+  shop.changeOrder(8, { lines: [{ name: 'Tux', returned: 1 }], updateOriginal: true }),
+]
 
 /** Calls that the compiler must reject. */
 export const rejected = (shop: BazaarClient) => [

@@ -313,6 +313,7 @@ tap.test('a rejected request explains the problem and includes the details', asy
     ],
     [patch({ state: 'expired' }), 400, 'INVALID', { message: /state must be "placed" or "cancelled"/ }],
     [patch({ state: 'placed', restock: false }), 400, 'INVALID', { message: /^restock must be omitted/ }],
+    [patch({ back: [1], updateOriginal: true }), 400, 'INVALID', { message: /^updateOriginal must be omitted/ }],
     [patch({ hold: 60, restock: true }), 400, 'INVALID', { message: /^restock must be omitted/ }],
     [patch({ lines: [{ name: 'Tux', returned: -1 }] }), 400, 'INVALID', { message: /returned must be/ }],
     [
@@ -571,4 +572,15 @@ tap.test('the admin learns which SKUs are reserved, also from the second page of
   await Promise.all(Array.from({ length: 1000 }, () => reserve('Pin')))
   await reserve('Kite')
   t.strictSame(await listReserved(), ['Pin', 'Kite'])
+})
+
+tap.test('only a write-off has the member that makes a leader of version 1.9 refuse it', async t => {
+  const { owner, cluster } = await setUpShop(t)
+  const readCalls = t.capture(cluster.shop.sequencer, 'execute', cluster.shop.sequencer.execute)
+  for (const change of [{ back: [1], restock: false }, { back: [1] }, { state: 'cancelled', restock: false }]) {
+    await owner.patch('/orders/1', change)
+  }
+
+  const marks = readCalls().map(({ args: [[command]] }) => command.isWriteOff)
+  t.strictSame(marks, [true, undefined, undefined])
 })

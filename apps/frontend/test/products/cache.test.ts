@@ -244,6 +244,16 @@ tap.test('carts and order changes update the stock of every product they affect'
   }
 })
 
+tap.test("a retry that restocks a replacement's old item drops that item from the cache", async t => {
+  const { cache, fill } = setUpCache()
+  await fill(10, tux(4))
+
+  const replaces = { order: 1, items: [{ from: 1, sku: 'Tux', back: 1 }] }
+  const command: Command = { type: 'change', key: 'k', number: 2, change: { back: [1] } }
+  cache.applyCommandResult(command, { index: 11, record: { ...record(['Fox']), replaces } })
+  t.equal(cache.get('Tux'), undefined)
+})
+
 tap.test("a lookup by staff waits for a payment whose result doesn't list the product", async t => {
   const { cache, catalog } = setUpCache()
   const command: Command = {

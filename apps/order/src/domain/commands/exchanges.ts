@@ -16,17 +16,18 @@ export function traceItems(entries: readonly OrderEntry[]): TracedItem[] {
 
   for (const entry of entries) {
     orders.set(entry.number, toLoggedOrder(entry) as LoggedOrder)
-    const [original, ...replacements] = orders.values()
     const takesBack = entry.returned > 0 || entry.change?.state === 'cancelled'
+    if (!takesBack && entry !== entries.at(-1)) continue
 
+    const [original, ...replacements] = orders.values()
     items = listSentItems(original as LoggedOrder, replacements).map(item => {
       const earlier = findItem(items, item.order.number, item.line.name)
       const isChanged = takesBack && item.order.number === entry.number
       const units = isChanged ? (entry.lines.find(({ name }) => name === item.line.name)?.stock ?? 0) : 0
       const restocked = (earlier?.restocked ?? 0) + units
-      if (item.old !== undefined || earlier === undefined) return { ...item, restocked }
+      if (item.old !== undefined) return { ...item, restocked }
 
-      const overlooked = Math.max(0, countReceived(earlier) + units - item.takenBack)
+      const overlooked = Math.max(0, (earlier ? countReceived(earlier) : 0) + units - item.takenBack)
       return { ...item, takenBack: item.takenBack + overlooked, kept: item.kept - overlooked, restocked }
     })
   }
