@@ -5,12 +5,13 @@ import type { OrderQueries } from './queries.ts'
 export async function findOrders(
   queries: Pick<OrderQueries, 'execute'>,
   numbers: readonly number[],
+  filter: { brokenSales?: true } = {},
 ): Promise<LoggedOrder[]> {
   const orders: LoggedOrder[] = []
 
   for (let remaining = [...new Set(numbers)]; remaining.length > 0; ) {
     const batch = remaining.slice(0, maxNumbersPerQuery)
-    const page: OrderPage = await queries.execute({ numbers: batch, limit: maxOrdersPerPage })
+    const page: OrderPage = await queries.execute({ ...filter, numbers: batch, limit: maxOrdersPerPage })
     orders.push(...page.orders)
 
     // The leader ends a page early when it's full, or its orders are large.

@@ -38,13 +38,25 @@ export async function listOrdersOfBuyer(queries: Queries, original: LoggedOrder)
 export async function addHolds(queries: Queries, orders: readonly OrderDetails[]): Promise<OrderWithBuyer[]> {
   const getOriginalIfWaiting = (order: OrderDetails) => (hasItemsToShip(order) ? getReplacedNumber(order) : null)
   const originalNumbers = orders.flatMap(order => getOriginalIfWaiting(order) ?? [])
-  const originals = await findOrders(queries, originalNumbers)
-  const broken = originals.filter(order => !isSaleIntact({ ...order, payment: getOrderPayment(order) }))
+  const broken = await findBrokenSales(queries, originalNumbers)
   const brokenNumbers = new Set<number | null>(broken.map(({ number }) => number))
 
   return orders.map(order =>
     brokenNumbers.has(getOriginalIfWaiting(order)) ? { ...order, isReplacementOnHold: true } : order,
   )
+}
+
+/** The leader knows from memory which sales are broken, so it reads only those from the log. */
+async function findBrokenSales(queries: Queries, numbers: readonly number[]): Promise<LoggedOrder[]> {
+  try {
+    return await findOrders(queries, numbers, { brokenSales: true })
+  } catch (error) {
+    if (!(error instanceof BazaarError && error.reason === 'UPGRADING')) throw error
+
+    // A leader before version 1.10 can only send all of these orders.
+    const orders = await findOrders(queries, numbers)
+    return orders.filter(order => !isSaleIntact({ ...order, payment: getOrderPayment(order) }))
+  }
 }
 
 /** Reads an order with its payment, even if an older release has stored that in `data`. */

@@ -6,12 +6,14 @@ import { addHolds } from '../../src/orders/replacements.ts'
 const lines = [{ name: 'MUG', quantity: 1, price: 12, returned: 0 }]
 const countTo = (last: number) => Array.from({ length: last }, (_, index) => index + 1)
 
-/** A leader that has these orders, and ends each page after `pageSize` of them. */
+/** A leader of version 1.9 that has these orders, and ends each page after `pageSize` of them. */
 function createLeader(orders: readonly { number: number }[], pageSize = 1000) {
   const ordersByNumber = new Map(orders.map(order => [order.number, order]))
   const asked: number[][] = []
 
-  async function execute({ numbers }: { numbers: number[] }) {
+  async function execute({ numbers, brokenSales }: { numbers: number[]; brokenSales?: true }) {
+    if (brokenSales) throw new BazaarError('UPGRADING', 'the leader runs an older release')
+
     asked.push(numbers)
     const page = numbers.flatMap(number => ordersByNumber.get(number) ?? []).slice(0, pageSize)
     const last = page.at(pageSize - 1)?.number
@@ -38,7 +40,7 @@ t.test('no query names more orders than the leader accepts', async t => {
   t.strictSame(asked, [countTo(2000), [2001]])
 })
 
-t.test('one query finds the holds of all waiting replacements, and a failed one fails the list', async t => {
+t.test('an older leader sends all originals for one query, and a failed query fails the list', async t => {
   const order = (number: number, details: object = {}) => ({ number, state: 'placed', key: '', lines, ...details })
   const replacement = (number: number, original: number, packed = false) =>
     order(number, { packed, replaces: { order: original, items: [] } })
@@ -56,4 +58,17 @@ t.test('one query finds the holds of all waiting replacements, and a failed one 
 
   const execute = () => Promise.reject(new BazaarError('NO_QUORUM', 'no leader'))
   await t.rejects(addHolds({ execute }, waiting as never), { reason: 'NO_QUORUM' })
+})
+
+t.test('one query asks which originals of the waiting replacements are broken', async t => {
+  const waiting = [1, 2].map(order => ({ state: 'placed', packed: false, lines, replaces: { order, items: [] } }))
+  const queries: object[] = []
+  const execute = async (query: object) => {
+    queries.push(query)
+    return { orders: [{ number: 2 }], next: null }
+  }
+
+  const marked = await addHolds({ execute } as never, waiting as never)
+  t.strictSame(marked, [waiting[0], { ...waiting[1], isReplacementOnHold: true }])
+  t.strictSame(queries, [{ brokenSales: true, numbers: [1, 2], limit: 1000 }])
 })

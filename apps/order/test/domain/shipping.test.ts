@@ -216,6 +216,23 @@ t.test('each order is counted and listed where it belongs', async t => {
   t.strictSame(await list({ numbers: [late, 999, open, toShip], abandoned: false }), [late, toShip])
 })
 
+t.test('a sale is broken while it is canceled, withdrawn, disputed, or refunded in full', async t => {
+  const { buy, change, updatePayment, list } = await createShop()
+  const [intact, canceled, withdrawn] = [await buy(), await buy(), await buy()]
+  const [disputed, refunded, partlyRefunded] = [await buy(), await buy(), await buy()]
+  const numbers = [intact, canceled, withdrawn, 999, disputed, refunded, partlyRefunded]
+
+  await change(canceled, { state: 'cancelled' })
+  await updatePayment(withdrawn, { withdrawnAt })
+  await updatePayment(disputed, { chargedBack: 1 })
+  await updatePayment(refunded, {}, { refunded: 2 * testPrice })
+  await updatePayment(partlyRefunded, {}, { refunded: 1 })
+  t.strictSame(await list({ numbers, brokenSales: true }), [canceled, withdrawn, disputed, refunded])
+
+  await updatePayment(withdrawn, { withdrawalResolvedAt: withdrawnAt })
+  t.strictSame(await list({ numbers, brokenSales: true }), [canceled, disputed, refunded])
+})
+
 t.test('a pickup order awaits pickup from when it is ready until it is picked up', async t => {
   const { buy, change, updatePayment, list } = await createShop()
   const [notReady, ready, pickedUp, mailed] = [await buy(), await buy(), await buy(), await buy()]

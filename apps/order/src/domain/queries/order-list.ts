@@ -76,7 +76,8 @@ function* listCandidates(
   const searchText = reference ?? customer
 
   if (query.numbers !== undefined) {
-    yield* query.numbers
+    const isBroken = (number: number) => ledger.getOrderState(number) !== null && ledger.hasFlag('brokenSale', number)
+    yield* query.brokenSales ? query.numbers.filter(isBroken) : query.numbers
   } else if (searchText !== undefined) {
     const newestFirst = ledger.searchIndex.find(reference === undefined ? 'customer' : 'reference', searchText)
     const remaining = newestFirst.filter(number => (isAscending ? number > after : number < before))

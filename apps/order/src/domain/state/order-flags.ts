@@ -5,6 +5,7 @@ import {
   isAbandonedCart,
   isAwaitingPickup,
   isRefundDue,
+  isSaleIntact,
   type OrderCounts,
   type OrderLogEvent,
 } from '@bazaar/contract'
@@ -21,6 +22,7 @@ const flagNames = [
   'abandoned',
   'awaitingPickup',
   'awaitingReturn',
+  'brokenSale',
 ] as const
 
 /** A list that an order can be in. `held` is the state, whereas `unpaid` leaves out the online store's open carts. */
@@ -66,6 +68,7 @@ export class OrderFlags {
     columns.abandoned.set(row, isAbandoned)
     columns.awaitingPickup.set(row, isAwaitingPickup(order))
     columns.awaitingReturn.set(row, entry.replaces !== undefined && isAwaitingReturn(entry))
+    columns.brokenSale.set(row, !isSaleIntact(order))
   }
 
   has(flag: OrderFlag, row: number): boolean {
