@@ -471,6 +471,54 @@ t.test("the customer's page shows the replacement, with its tracking first", asy
   ])
 })
 
+t.test('Home lists an old item until it is written off, and nothing then says that it came back', async t => {
+  const sale = await sell()
+  const replacement = await sale.replace()
+  const tab = await pickItem(t, sale.number)
+  await tab
+    .getByRole('dialog')
+    .getByText(/^Replaced, and not back yet: 1 × .*M$/)
+    .waitFor()
+  await submit(tab)
+
+  await tab.goto(`${store.url}/shop#home`)
+  await tab.getByRole('link', { name: /old items that aren’t back/ }).click()
+  const row = tab.getByRole('link', { name: new RegExp(`#${replacement}\\b`) }).first()
+  await row.click()
+  await finishStep(tab, 'Replaced, and not back in stock: 1 ×', 'Write off')
+  await tab.getByText('Old item written off').waitFor()
+  t.strictSame(await sale.readFigures(), figures('5/4/5', 0, '1/1', 30))
+
+  await tab.goto(`${store.url}/shop#orders/${sale.number}`)
+  await tab.getByText('Qty 1 · 1 written off').waitFor()
+  await tab
+    .locator('.timeline')
+    .getByText(/^1 × .*L removed$/)
+    .waitFor()
+  t.equal(await tab.locator('.timeline').getByText('returned').count(), 0)
+
+  await tab.goto(`${store.url}/?paid=${sale.page}`)
+  await tab.getByRole('heading', { name: 'Your replacement was canceled' }).waitFor()
+  t.match(
+    await tab
+      .getByText(/not sent|returned/i)
+      .allTextContents()
+      .then(String),
+    /^Not sent: 1 × [^,]*L$/,
+  )
+})
+
+t.test('Exchange instead keeps the chosen items and the restocking', async t => {
+  const { number, L, readFigures } = await sell(3)
+  const tab = await pickItem(t, number, 'return')
+  await tab.getByRole('button', { name: 'Increase quantity' }).click()
+  await button(tab, 'Exchange instead').click()
+  await tab.getByRole('dialog').getByRole('combobox').selectOption(L)
+  await submit(tab)
+  await tab.getByText('Qty 3 · 2 exchanged').waitFor()
+  t.strictSame(await readFigures(), figures('5/4/3', 0, '3/0', 0))
+})
+
 t.test('after a withdrawal, Refund starts with everything that the customer has', async t => {
   for (const wasReturned of [false, true]) {
     const sale = await sellAndExchange(1, wasReturned)

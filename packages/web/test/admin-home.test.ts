@@ -150,6 +150,7 @@ t.test('Needs attention lists money first, with one row per order that names its
     lines: [{ name: 'MUG', price: 8.1, quantity: 3, returned: 2 }],
   })
   const items = listAttentionItems({
+    awaitingReturn: [],
     alerts: [
       { kind: 'backup-missing' },
       { kind: 'withdrawal', order: 7, deadline: '2026-12-22T11:00:00Z', cause: 'shipped' },
@@ -172,10 +173,24 @@ t.test('Needs attention lists money first, with one row per order that names its
       due: 'Refund by December 23 (2 days left)',
       text: 'The customer’s bank declined it. You still owe €5.00 · A customer withdrew · An email to a customer failed',
     },
-    { text: 'Returned, but not refunded', action: { label: 'Refund €16.20', href: '#orders/8/refund' } },
+    { text: 'Returned or removed, but not refunded', action: { label: 'Refund €16.20', href: '#orders/8/refund' } },
     { title: 'Mug: 2 too few for open orders.', text: 'Affected orders: #5' },
     { title: 'No backup yet' },
     { title: 'Lost dispute with Ana', text: 'The bank returned €20.00 to the customer' },
+  ])
+})
+
+t.test('old items that are away share one row', async t => {
+  const describe = (...numbers: number[]) => {
+    const none = { alerts: [], owedOrders: [], shortages: [], ordersToShip: [], lostDisputes: [] }
+    const items = listAttentionItems({ ...none, awaitingReturn: numbers.map(number => ({ number })) as never })
+    return items.map(item => item.describe(undefined)).map(({ title, text, action }) => [title, text, action?.href])
+  }
+
+  t.strictSame(describe(), [])
+  t.equal(describe(4)[0]?.at(-1), '#orders/4')
+  t.strictSame(describe(4, 9), [
+    ['2 replacements have old items that aren’t back', '#4, #9', '#orders/awaiting-return'],
   ])
 })
 

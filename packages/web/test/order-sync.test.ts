@@ -2,7 +2,13 @@ import './fixtures/browser-globals.ts'
 import { mock } from 'node:test'
 import { setImmediate } from 'node:timers/promises'
 import t, { type Test } from 'tap'
-import { cachedOrders, cacheFetchedOrders, ordersToShip, subscribeToOrders } from '../src/admin/orders/order-cache.ts'
+import {
+  cachedOrders,
+  cacheFetchedOrders,
+  ordersAwaitingReturn,
+  ordersToShip,
+  subscribeToOrders,
+} from '../src/admin/orders/order-cache.ts'
 import { syncOrders } from '../src/admin/orders/order-sync.ts'
 import { openAdmin } from './fixtures/admin.ts'
 
@@ -26,6 +32,7 @@ function openShop(orders: { number: number }[] = []) {
     events: [] as object[],
     buyerPages: [] as number[],
     listLoads: 0,
+    awaitingReturn: [] as object[] | 'UPGRADING',
     lookups: [] as number[][],
   }
   const stream = new TransformStream()
@@ -37,6 +44,11 @@ function openShop(orders: { number: number }[] = []) {
     if (pathname === '/north/events/orders') return Response.json({ data: shop.events.splice(0, limit), next: 1 })
     if (pathname === '/north/page/changes') {
       return Response.json({ data: { index: ++shop.index, history: 0, restores: 1, buyerPages: shop.buyerPages } })
+    }
+
+    if (searchParams.has('awaitingReturn')) {
+      if (shop.awaitingReturn !== 'UPGRADING') return Response.json({ data: shop.awaitingReturn, next: null })
+      return Response.json({ error: { code: 503, reason: 'UPGRADING', message: '' } }, { status: 503 })
     }
 
     if (searchParams.has('packed')) shop.listLoads++
@@ -167,4 +179,23 @@ t.test('a restore reloads the page once, and a server that is still reading its 
     await passTime(10_000)
     t.equal(reload.mock.callCount(), reloads)
   }
+})
+
+t.test('under an older leader the other lists stay current, and old items load after the upgrade', async t => {
+  const { shop } = openShop()
+  shop.awaitingReturn = 'UPGRADING'
+  t.teardown(syncOrders())
+  await passTime(2000)
+
+  shop.events.push(createOrder(1))
+  await passTime(8000)
+  t.strictSame([ordersToShip.value.length, shop.listLoads], [1, 1])
+
+  const replaces = { order: 1, items: [{ from: 1, sku: 'MUG', back: 0 }] }
+  shop.awaitingReturn = [createOrder(2, { packed: true, replaces })]
+  await passTime(8000)
+  t.strictSame(
+    ordersAwaitingReturn.value.map(({ number }) => number),
+    [2],
+  )
 })

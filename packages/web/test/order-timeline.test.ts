@@ -11,6 +11,7 @@ registerHooks({
     url.endsWith('/order-labels.tsx') ? { format: 'module', source, shortCircuit: true } : next(url, context),
 })
 const { describeHistory } = await import('../src/admin/orders/order-timeline.ts')
+const { cachedOrders } = await import('../src/admin/orders/order-cache.ts')
 const { listWithdrawalSentences } = await import('../src/admin/orders/withdrawal-wording.ts')
 
 openAdmin()
@@ -92,4 +93,43 @@ t.test("withdrawals quote the customer's items, and only the timeline keeps a se
     'The customer withdrew from part of the order on 2026-12-02: “One mug”.',
     'The customer withdrew from the contract on 2026-12-03.',
   ])
+})
+
+t.test('the timeline says "restocked" only of units that were', async t => {
+  const details = { lines: [{ ...threeMugs, returned: 3 }] }
+  const returnAll = { lines: [{ name: 'MUG', returned: 3 }] }
+
+  for (const [change, restocked, texts] of [
+    [returnAll, 0, ['3 × Mug returned']],
+    [returnAll, 1, ['3 × Mug returned', '1 restocked']],
+    [{ state: 'cancelled' }, 0, ['Canceled without restocking']],
+    [{ state: 'cancelled' }, 2, ['Canceled', '2 restocked']],
+    [{ back: [1] }, undefined, ['Old item restocked']],
+    [{ back: [1] }, 0, ['Old item is back']],
+    [{ back: [1], restock: false }, undefined, ['Old item written off']],
+  ]) {
+    t.strictSame(tell(details, { change, restocked }), texts)
+  }
+})
+
+t.test("the original's timeline names the item that its replacement took back", async t => {
+  t.teardown(() => (cachedOrders.value = new Map()))
+  const [before, after] = [Date.parse(yesterday) - 1, Date.parse(yesterday) + 1]
+  const returnMugs = (returned: number, at: number) => ({
+    at,
+    change: { lines: [{ name: 'MUG', returned }], restock: false },
+  })
+
+  for (const [packed, text] of [
+    [true, '1 × Cup returned'],
+    [false, '1 × Cup removed'],
+  ]) {
+    const lines = [{ name: 'CUP', title: 'Cup', price: 0, quantity: 1, returned: 1 }]
+    const replaces = { order: 7, items: [{ from: 7, sku: 'MUG', back: 1, writtenOff: 1 }] }
+    cachedOrders.value = new Map([[8, createOrder({ number: 8, packed, lines, replaces })]])
+
+    const original = { packed: true, lines: [{ ...threeMugs, returned: 3 }] }
+    const entries = [returnMugs(1, before), returnMugs(2, after), returnMugs(3, after)]
+    t.strictSame(tell(original, ...entries), ['1 × Mug returned', text, '1 × Mug returned'])
+  }
 })

@@ -47,3 +47,14 @@ t.test("a shipped order's heading follows its returns and replacements", async t
     t.strictSame(describeOrderStatus({ ...order, ...parcel(returned), replacements } as never), [heading])
   }
 })
+
+t.test('after an exchange, the heading claims a return only if an item came back', async t => {
+  const order = { state: 'packed', needsShipping: true, withdrawals: [], delivery: {} }
+  const describe = (returned: object[], notSent: object[]) =>
+    describeOrderStatus({ ...order, lines: [{ quantity: 1, returned: 1 }], takenBack: { returned, notSent } } as never)
+  const oneL = [{ name: 'L', quantity: 1 }]
+
+  t.strictSame(describe(oneL, []), ['We received your return'])
+  t.strictSame(describe([], oneL), ['Your replacement was canceled'])
+  t.strictSame(describe([], []), ['Your order is on its way'])
+})

@@ -274,3 +274,15 @@ t.test("units that aren't restocked no longer count toward the customer's limit"
   await change(2, returnOf('S'))
   t.equal(ledger.purchaseLimits.getCustomerUnits('S', 'kim'), 0)
 })
+
+t.test("an order's history says how much was restocked, if that's less than a change asked for", async t => {
+  const { ledger, change, replace } = await sellShirts({ quantity: 3, caps: 1 })
+  await replace({ quantity: 2 }, { packed: true }, { back: [2] })
+  await change(1, { lines: [{ name: 'Cap', returned: 1 }] })
+  await change(1, { lines: [{ name: 'M', returned: 3 }] })
+  await change(1, { state: 'cancelled' })
+  t.strictSame(
+    ledger.readHistory(1, 3).map(({ restocked }) => restocked),
+    [0, 1, undefined],
+  )
+})

@@ -3,6 +3,7 @@ import { Address, Buyer, exampleBuyer, OrderTerms } from '../api/buyer.ts'
 import { maxWithdrawnItemsLength } from '../api/limits.ts'
 import {
   Extra,
+  ItemUnits,
   LineRequest,
   maxLines,
   OrderLine,
@@ -185,6 +186,16 @@ export const BuyerOrder = Type.Object(
         }),
       ),
       'The replacements that have shipped or are about to, if any. The oldest comes first.',
+    ),
+    takenBack: optional(
+      Type.Object({
+        returned: member(
+          Type.Array(ItemUnits),
+          'The items that the customer has returned, or that were removed from the first shipment.',
+        ),
+        notSent: member(Type.Array(ItemUnits), 'The items of a replacement that was canceled before it shipped.'),
+      }),
+      'Only for an order that has had a replacement. Show this instead of `returned` in `lines`, which counts the SKU that was paid for.',
     ),
     shippingAddress: Type.Union([Type.Object({ name: Buyer.properties.name, ...Address.properties }), Type.Null()], {
       description: "Null for pickup, and after the buyer's data was erased.",

@@ -255,7 +255,15 @@ export class OrderTable {
 
       const { index, at, state, hold, change, before } = entry
       if (!isBookkeepingEvent(entry))
-        history.push({ index, at, state, by, hold, change: change && fromLoggedChange(change) })
+        history.push({
+          index,
+          at,
+          state,
+          by,
+          hold,
+          change: change && fromLoggedChange(change),
+          ...describeRestocking(entry),
+        })
       entry = before === undefined ? null : this.readEntry(before)
     }
 
@@ -312,4 +320,11 @@ export class OrderTable {
     const countBelow = binarySearch(this.orderCount, row => this.#getOrderNumber(row) > lastBelow)
     return step === 1 ? countBelow : countBelow - 1
   }
+}
+
+/** A change may ask to restock units that were exchanged or returned earlier, and those are left out. */
+function describeRestocking({ lines, broken, change }: OrderLogEvent): Pick<OrderHistoryEntry, 'restocked'> {
+  const restocked = lines.reduce((sum, { stock }) => sum + stock, 0)
+  const isEmptyCancellation = change?.state === 'cancelled' && restocked === 0
+  return isEmptyCancellation || broken?.some(units => units > 0) ? { restocked } : {}
 }

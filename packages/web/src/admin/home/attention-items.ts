@@ -27,6 +27,7 @@ interface AttentionSources {
   shortages: Iterable<Shortage>
   ordersToShip: readonly OrderDetails[]
   lostDisputes: readonly LostDispute[]
+  awaitingReturn: readonly OrderDetails[]
 }
 
 type OrderItem = AttentionItem & { rank: number }
@@ -46,7 +47,7 @@ const refundKinds: readonly AlertKind[] = ['withdrawal', 'refund-failed']
 
 /** Lists deadlines and money first, with one row per order. */
 export function listAttentionItems(sources: AttentionSources): AttentionItem[] {
-  const { alerts, owedOrders, shortages, ordersToShip, lostDisputes } = sources
+  const { alerts, owedOrders, shortages, ordersToShip, lostDisputes, awaitingReturn } = sources
   const explained = new Set(alerts.filter(({ kind }) => refundKinds.includes(kind)).map(({ order }) => order))
   const refundsDue = owedOrders.filter(order => canRefund(order) && !explained.has(order.number))
   const isUrgent = (alert: Alert) => describeAlert(alert, undefined).isUrgent === true
@@ -57,6 +58,7 @@ export function listAttentionItems(sources: AttentionSources): AttentionItem[] {
     ...Array.from(shortages, shortage => toShortageItem(shortage, ordersToShip)),
     ...alerts.filter(alert => !isUrgent(alert)).map(toAlertItem),
     ...lostDisputes.map(toLostDisputeItem),
+    ...(awaitingReturn.length > 0 ? [toAwaitingReturnItem(awaitingReturn)] : []),
   ]
 
   return [...Map.groupBy(items, ({ order, key }) => order ?? key).values()].map(mergeItems)
@@ -89,7 +91,7 @@ function toRefundItem(order: OrderDetails): OrderItem {
     icon: 'undo',
     isUrgent: true,
     title: customer ? t('Refund due to {customer}', { customer }) : t('A refund is due'),
-    text: state === 'cancelled' ? t('Canceled, but not refunded') : t('Returned, but not refunded'),
+    text: state === 'cancelled' ? t('Canceled, but not refunded') : t('Returned or removed, but not refunded'),
     action: { label: t('Refund {amount}', { amount }), href: buildHref('orders', number, 'refund') },
   })
 
@@ -113,6 +115,22 @@ function toShortageItem(shortage: Shortage, ordersToShip: readonly OrderDetails[
   }
 
   return { key: `shortage-${name}`, rank: 0, describe }
+}
+
+function toAwaitingReturnItem(replacements: readonly OrderDetails[]): OrderItem {
+  const numbers = replacements.map(({ number }) => `#${number}`)
+
+  const describe = (): AlertWording => ({
+    icon: 'undo',
+    title: t('{count} replacements have old items that aren’t back', { count: numbers.length }),
+    text: formatTruncatedList(numbers),
+    action:
+      replacements.length === 1
+        ? { label: t('View order'), href: buildHref('orders', replacements[0]?.number ?? 0) }
+        : { label: t('View orders'), href: buildHref('orders', 'awaiting-return') },
+  })
+
+  return { key: 'awaiting-return', rank: 0, describe }
 }
 
 function toLostDisputeItem({ order, amount }: LostDispute): OrderItem {

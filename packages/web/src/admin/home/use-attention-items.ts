@@ -3,7 +3,7 @@ import { computed, signal } from '@preact/signals'
 import { useEffect } from 'preact/hooks'
 import { apiGet, startPolling } from '../../shared/api.ts'
 import { dayMs } from '../../shared/clock.ts'
-import { ordersAwaitingRefund, ordersToShip } from '../orders/order-cache.ts'
+import { ordersAwaitingRefund, ordersAwaitingReturn, ordersToShip } from '../orders/order-cache.ts'
 import { shortages } from '../orders/shortages.ts'
 import { alerts, refreshAlerts } from '../state/alerts.ts'
 import { route } from '../state/router.ts'
@@ -25,6 +25,7 @@ const attentionItems = computed(() => {
     shortages: hasOrders || userCan('stock') ? shortages.value.values() : [],
     ordersToShip: ordersToShip.value,
     lostDisputes: hasOrders ? lostDisputes.value : [],
+    awaitingReturn: hasOrders ? ordersAwaitingReturn.value : [],
   })
 })
 const attentionCount = computed(() => attentionItems.value.length)

@@ -13,10 +13,11 @@ import type { OrderControls } from './order-actions.tsx'
 import { getLineTitle } from './order-helpers.ts'
 import { waiveRefund } from './order-updates.ts'
 import { getOutstandingRefund } from './refund-plan.ts'
-import { type Item, isRoundingError, restockOldUnit } from './replacements.ts'
+import { type Item, isRoundingError, recordOldUnit } from './replacements.ts'
 import { recordReturn } from './return-plan.ts'
 
-type Step = { text: string; action?: [label: string, run: () => Promise<unknown>]; isNeutral?: boolean }
+type Action = [label: string, run: () => Promise<unknown>]
+type Step = { text: string; actions?: Action[]; isNeutral?: boolean }
 type Props = { order: OrderDetails; items: readonly Item[]; controls: OrderControls }
 
 export function ExchangeSteps({ order, items, controls }: Props) {
@@ -25,12 +26,12 @@ export function ExchangeSteps({ order, items, controls }: Props) {
 
   // A slow double click would restock two units. With its text in the key, the notice is replaced after the first,
   // and the admin ignores a second click that lands on a new element.
-  return steps.map(({ text, action, isNeutral }, index) => (
+  return steps.map(({ text, actions = [], isNeutral }, index) => (
     <Notice key={`${index} ${text}`} isNeutral={isNeutral}>
       <p>{text}</p>
-      {action && (
-        <Button class="exchange-step" disabled={isBusy} onClick={() => controls.run(action[1])} label={action[0]} />
-      )}
+      {actions.map(([label, run]) => (
+        <Button key={label} class="exchange-step" disabled={isBusy} onClick={() => controls.run(run)} label={label} />
+      ))}
     </Notice>
   ))
 }
@@ -51,14 +52,20 @@ function listItemSteps(shown: OrderDetails, item: Item): Step[] {
       units: away,
       product: getProductTitle(old.sku),
     })
-    steps.push({ text, action: [t('Old item is back'), () => restockOldUnit(item)], isNeutral: true })
+    const actions: Action[] = [
+      [t('Old item is back'), () => recordOldUnit(item)],
+      [t('Write off'), () => recordOldUnit(item, { restock: false })],
+    ]
+    steps.push({ text, actions, isNeutral: true })
   }
 
   if (unrecorded > 0 && shown.lines.includes(paidLine)) {
-    const text = t('{product} is back, but this order doesn’t show its refund as due yet.', { product })
+    const text = order.packed
+      ? t('{product} is back, but this order doesn’t show its refund as due yet.', { product })
+      : t('{product} wasn’t sent, but this order doesn’t show its refund as due yet.', { product })
     steps.push({
       text,
-      action: [t('Record return'), () => recordReturn(shown, new Map([[paidLine.name, unrecorded]]), false)],
+      actions: [[t('Record return'), () => recordReturn(shown, new Map([[paidLine.name, unrecorded]]), false)]],
     })
   }
   return steps
@@ -82,5 +89,5 @@ function listMoneySteps(order: OrderDetails, items: readonly Item[]): Step[] {
   const amount = Math.min(unwaived, getOutstandingRefund(order))
   const text = t('A returned item was replaced, but its refund still shows as due.')
   const label = t('Mark {amount} as settled', { amount: formatCurrency(amount) })
-  return amount > 0 ? [{ text, action: [label, () => waiveRefund(order, amount)] }] : []
+  return amount > 0 ? [{ text, actions: [[label, () => waiveRefund(order, amount)]] }] : []
 }

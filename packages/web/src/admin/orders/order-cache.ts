@@ -1,9 +1,10 @@
-import type { OrderWithBuyer } from '@bazaar/contract'
+import type { OrderWithBuyer, UncheckedPath } from '@bazaar/contract'
 import { maxOrdersPerLookup, maxOrdersPerPage } from '@bazaar/contract/api/limits'
 import { hasItemsToShip, isAwaitingPickup } from '@bazaar/contract/rules/order-status'
 import { getReplacedNumber } from '@bazaar/contract/rules/replacements'
+import { isAwaitingReturn } from '@bazaar/contract/rules/sent-items'
 import { computed, type ReadonlySignal, signal } from '@preact/signals'
-import { apiGet, apiGetAll, startPolling } from '../../shared/api.ts'
+import { apiGet, apiGetAll, requestWithRetry, startPolling } from '../../shared/api.ts'
 import { subscribeToEvents } from '../../shared/event-stream.ts'
 import { buildHref, replaceRoute, route } from '../state/router.ts'
 import { getVersionNumber, isAdminOrder } from './order-helpers.ts'
@@ -35,7 +36,7 @@ const needsRefund = (order: OrderWithBuyer): boolean => getOutstandingRefund(ord
 
 /** Orders that someone still has to act on are always cached and kept up to date. */
 const needsAction = (order: OrderWithBuyer): boolean =>
-  hasItemsToShip(order) || isAwaitingPickup(order) || isUnpaid(order) || needsRefund(order)
+  hasItemsToShip(order) || isAwaitingPickup(order) || isUnpaid(order) || needsRefund(order) || isAwaitingReturn(order)
 
 const selectOrders = (predicate: (order: OrderWithBuyer) => boolean) =>
   computed(() => [...cachedOrders.value.values()].filter(predicate).sort((a, b) => a.number - b.number))
@@ -46,6 +47,9 @@ export const unpaidOrders = selectOrders(isUnpaid)
 
 /** The orders whose customers are still owed a refund. */
 export const ordersAwaitingRefund = selectOrders(needsRefund)
+
+/** The replacements with an old item that is neither back nor written off. */
+export const ordersAwaitingReturn = selectOrders(isAwaitingReturn)
 
 /**
  * Keeps the cache current until the returned function is called. `load` runs at once and after each reconnect.
@@ -91,9 +95,17 @@ export const loadOrdersToShipWithoutOriginals = (): Promise<void> => loadList('p
 
 export const loadOrdersAwaitingRefund = (): Promise<void> => loadList('owed=true', ordersAwaitingRefund)
 
+/** It isn't retried, because a leader before version 1.10 answers `UPGRADING` for as long as it leads. */
+export const loadOrdersAwaitingReturn = (): Promise<void> =>
+  loadList('awaitingReturn=true', ordersAwaitingReturn, path => requestWithRetry('GET', path, { retryTimeoutMs: 0 }))
+
 /** Caches the orders that match `filter`. Those that have left `list` are read again, to learn their new state. */
-export async function loadList(filter: string, list: ReadonlySignal<readonly OrderWithBuyer[]>): Promise<void> {
-  const fresh = await apiGetAll(`/orders?${filter}&limit=${maxOrdersPerPage}`)
+export async function loadList(
+  filter: string,
+  list: ReadonlySignal<readonly OrderWithBuyer[]>,
+  getPage?: (path: UncheckedPath) => Promise<unknown>,
+): Promise<void> {
+  const fresh = await apiGetAll(`/orders?${filter}&limit=${maxOrdersPerPage}`, '', getPage)
   cacheFetchedOrders(fresh)
 
   const freshNumbers = new Set(fresh.map(({ number }) => number))

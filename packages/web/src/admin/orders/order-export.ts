@@ -27,7 +27,7 @@ const columns: readonly Column[] = [
   [t('City'), ({ buyer }) => buyer?.address?.city],
   [t('State or province'), ({ buyer }) => buyer?.address?.state],
   [t('Country'), ({ buyer }) => buyer?.address?.country],
-  [t('Items'), summarizeLines],
+  [t('Items'), order => summarizeLines(order)],
   [t('Total'), ({ type, total }) => (type === 'sell' ? -total : total)],
   [t('Refunded'), ({ refunded = 0 }) => refunded],
   [t('Currency'), ({ currency }) => currency],

@@ -5,7 +5,7 @@ import { buildHref } from '../state/router.ts'
 import { SearchField } from '../ui/fields.tsx'
 import { Tabs } from '../ui/layout.tsx'
 import { openAndFocusPanel } from '../ui/split-view.tsx'
-import { listedOrderNumbers, ordersAwaitingRefund } from './order-cache.ts'
+import { listedOrderNumbers, ordersAwaitingRefund, ordersAwaitingReturn } from './order-cache.ts'
 import { orderCounts, orderQuery, updateOrderQuery } from './order-list.ts'
 import { getAlertedOrderNumbers, type OrderListFilter, type OrderTab } from './order-query.ts'
 
@@ -14,6 +14,7 @@ const tabLabels: Record<OrderTab, string> = {
   unfulfilled: t('Unfulfilled'),
   unpaid: t('Unpaid'),
   attention: t('Needs attention'),
+  'awaiting-return': t('Awaiting return'),
   fulfilled: t('Shipped or sold'),
   refunded: t('Refunded'),
   canceled: t('Canceled'),
@@ -36,16 +37,19 @@ export function OrderTabs() {
   const { toShip = 0, onHold = 0, unpaid = 0 } = orderCounts.value ?? {}
   const owedNumbers = ordersAwaitingRefund.value.map(({ number }) => number)
   const attention = new Set([...getAlertedOrderNumbers(), ...owedNumbers]).size
-  const counts: Record<string, number> = { unfulfilled: toShip + onHold, unpaid, attention }
+  const awaited = ordersAwaitingReturn.value.length
+  const counts: Record<string, number> = { unfulfilled: toShip + onHold, unpaid, attention, 'awaiting-return': awaited }
 
   const { text, tab: selectedTab } = orderQuery.value
   const currentTab = text === '' ? selectedTab : 'all'
-  const tabs = Object.entries(tabLabels).map(([tab, label]) => ({
-    href: buildHref('orders', tab),
-    label,
-    count: counts[tab],
-    isCurrent: tab === currentTab,
-  }))
+  const tabs = Object.entries(tabLabels)
+    .filter(([tab]) => tab !== 'awaiting-return' || awaited > 0 || tab === currentTab)
+    .map(([tab, label]) => ({
+      href: buildHref('orders', tab),
+      label,
+      count: counts[tab],
+      isCurrent: tab === currentTab,
+    }))
 
   return <Tabs label={t('Order status')} tabs={tabs} />
 }

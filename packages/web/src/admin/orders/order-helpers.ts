@@ -1,5 +1,6 @@
 import type { OrderDetails, OrderLine, OrderWithBuyer, RefundMethod } from '@bazaar/contract'
 import { getOriginalNumber } from '@bazaar/contract/log/original-numbers'
+import { type ItemState, listUnits } from '@bazaar/contract/rules/item-states'
 import { sumIssuedRefunds } from '@bazaar/contract/rules/money'
 import { storeKeyPrefix } from '@bazaar/contract/rules/order-status'
 import { getReplacedNumber } from '@bazaar/contract/rules/replacements'
@@ -78,8 +79,8 @@ export function isRefundedWithoutReturn(order: OrderDetails): boolean {
   return hasPaidItems && sumIssuedRefunds(order) > 0 && getRefundableAmount(order) === 0 && !order.payment?.chargedBack
 }
 
-/** Lists what the customer keeps. If that's nothing, it lists what they had ordered, marked as taken back. */
-export function summarizeLines(order: OrderDetails): string {
+/** Lists what the customer keeps. If that's nothing, it lists what was taken back. */
+export function summarizeLines(order: OrderDetails, exchanged: readonly ItemState[] | null = null): string {
   const isCanceledSale = order.state === 'cancelled' && Boolean(order.paidAt)
   const kept = isCanceledSale ? [] : getUnreturnedLines(order)
   if (kept.length > 0) {
@@ -87,7 +88,8 @@ export function summarizeLines(order: OrderDetails): string {
     return isRefundedWithoutReturn(order) ? t('Refunded: {items}', { items }) : items
   }
 
-  const items = order.lines.map(line => formatUnits(getLineTitle(line), line.quantity)).join(', ')
+  const takenBack = exchanged ? listUnits(exchanged, 'returned', 'notSent') : order.lines
+  const items = takenBack.map(line => formatUnits(getLineTitle(line), line.quantity)).join(', ')
   return items && t('Taken back: {items}', { items })
 }
 

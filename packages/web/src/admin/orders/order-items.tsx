@@ -8,6 +8,7 @@ import { formatCurrency } from '../state/format.ts'
 import { SumRow } from '../ui/layout.tsx'
 import { getDisplayedSku } from '../ui/sku.ts'
 import { Thumbnail } from '../ui/thumbnail.tsx'
+import { getExchangedStates } from './item-states.ts'
 import { getLineTitle, isOnlineOrder } from './order-helpers.ts'
 import { hasBeenCharged, type Quantities } from './refund-plan.ts'
 
@@ -26,7 +27,7 @@ export const OrderLineItems = ({ order, removed }: { order: OrderDetails; remove
   <>
     <ul class="items">
       {order.lines.map(line => (
-        <ItemRow key={line.name} line={line} detail={describeLine(line, removed.get(line.name) ?? 0)}>
+        <ItemRow key={line.name} line={line} detail={describeLine(order, line, removed.get(line.name) ?? 0)}>
           <span class="money">{formatCurrency(sumLineItems([line], ({ quantity }) => quantity))}</span>
         </ItemRow>
       ))}
@@ -35,13 +36,18 @@ export const OrderLineItems = ({ order, removed }: { order: OrderDetails; remove
   </>
 )
 
-function describeLine(line: OrderLine, removed: number): string {
-  const { quantity, returned } = line
+function describeLine(order: OrderDetails, line: OrderLine, removed: number): string {
+  const state = getExchangedStates(order)?.find(({ item }) => item.line === line)
+  const { away = 0, writtenOff = 0, exchanged = 0 } = state ?? {}
+  const returned = Math.min(line.returned, state?.returned ?? line.returned)
   const details = [
     getDisplayedSku(line),
-    t('Qty {count}', { count: quantity }),
+    t('Qty {count}', { count: line.quantity }),
     removed > 0 && t('{count} removed', { count: removed }),
     returned > removed && t('{count} returned', { count: returned - removed }),
+    exchanged > 0 && t('{count} exchanged', { count: exchanged }),
+    away > 0 && t('{count} not back yet', { count: away }),
+    writtenOff > 0 && t('{count} written off', { count: writtenOff }),
   ]
   return details.filter(Boolean).join(' · ')
 }

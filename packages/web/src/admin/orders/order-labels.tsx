@@ -1,5 +1,6 @@
 /** The small parts that the order list and the order panel share. */
 import type { OrderWithBuyer } from '@bazaar/contract'
+import { listUnits } from '@bazaar/contract/rules/item-states'
 import { isVoidPracticeSale } from '@bazaar/contract/rules/order-status'
 import { createTimeFormatter, getDisplayZone, getTimeZoneName } from '@bazaar/contract/util/days'
 import { computed } from '@preact/signals'
@@ -8,11 +9,17 @@ import { dateLocale, t } from '../../shared/i18n.ts'
 import { formatTimeOfDay, toShopDate } from '../state/format.ts'
 import { shopTimeZone, today } from '../state/time-zone.ts'
 import { Badge } from '../ui/layout.tsx'
+import { getExchangedStates } from './item-states.ts'
 import { isLoadTestOrder, isOnlineOrder, isRegisterOrder, isReplacement } from './order-helpers.ts'
 import { getOrderStatus } from './order-status.ts'
 
 export function StatusBadge({ order }: { order: OrderWithBuyer }) {
   const { id, label, isProblem } = getOrderStatus(order)
+
+  // If a waiting replacement is refunded, the order counts a return, although the old item may never come back.
+  const states = id === 'returned' ? getExchangedStates(order) : null
+  if (states && listUnits(states, 'returned', 'exchanged').length === 0) return <Badge>{t('Canceled')}</Badge>
+
   const openTone = ['unfulfilled', 'toPrepare', 'unpaid'].includes(id) ? 'todo' : undefined
   return <Badge tone={isProblem ? 'warn' : openTone}>{label}</Badge>
 }

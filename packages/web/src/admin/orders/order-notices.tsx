@@ -2,6 +2,7 @@
 
 import type { OrderEmail, OrderWithBuyer } from '@bazaar/contract'
 import { soldItemsLabel } from '@bazaar/contract/log/original-numbers'
+import { formatUnits, listUnits } from '@bazaar/contract/rules/item-states'
 import { sumAmounts } from '@bazaar/contract/rules/money'
 import { getRefundPeriodStart, isPartlyWithdrawn, withdrawalRefundMs } from '@bazaar/contract/rules/order-status'
 import type { ComponentChildren } from 'preact'
@@ -13,6 +14,7 @@ import { isOwner } from '../state/shop-info.ts'
 import { Button, ButtonLink } from '../ui/button.tsx'
 import { Notice } from '../ui/layout.tsx'
 import { buildMailtoHref } from './customer-section.tsx'
+import { getExchangedStates } from './item-states.ts'
 import { MissingItemsNotice } from './missing-items-notice.tsx'
 import type { OrderControls } from './order-actions.tsx'
 import { openDialog } from './order-dialog.tsx'
@@ -246,11 +248,10 @@ function explainMismatch({ payment, data, extras, total, reference }: OrderWithB
 
 function describeDueRefund({ order, variant, controls }: ProblemProps): ProblemNotice {
   const amount = getOutstandingRefund(order)
-  const itemsText = isUnshipped(order) ? t('Items were removed from the order.') : t('They have returned items.')
 
   return {
     title: t('You owe the customer {amount}', { amount: formatCurrency(amount) }),
-    text: order.state === 'cancelled' ? t('The order was paid and then canceled.') : itemsText,
+    text: order.state === 'cancelled' ? t('The order was paid and then canceled.') : describeReturns(order),
     actions: (
       <>
         <RefundButton order={order} variant={variant} amount={amount} />
@@ -262,6 +263,20 @@ function describeDueRefund({ order, variant, controls }: ProblemProps): ProblemN
       </>
     ),
   }
+}
+
+function describeReturns(order: OrderWithBuyer): string {
+  const states = getExchangedStates(order)
+  if (states === null)
+    return isUnshipped(order) ? t('Items were removed from the order.') : t('They have returned items.')
+
+  const returned = formatUnits(listUnits(states, 'returned'))
+  const notSent = formatUnits(listUnits(states, 'notSent'))
+  const parts = [
+    returned && t('{items} returned', { items: returned }),
+    notSent && t('{items} not sent', { items: notSent }),
+  ]
+  return parts.filter(Boolean).join(' · ')
 }
 
 function describeFailedEmail({ order, variant, emails }: ProblemProps): ProblemNotice {

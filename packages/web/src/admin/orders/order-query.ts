@@ -1,6 +1,7 @@
 /** Turns the tab, the filters, and the search text into requests, and merges their results into one list. */
 import type { OrderListPage, OrderWithBuyer } from '@bazaar/contract'
 import { hasItemsToShip, isAbandonedCart } from '@bazaar/contract/rules/order-status'
+import { isAwaitingReturn } from '@bazaar/contract/rules/sent-items'
 import { apiGet, catchApiError } from '../../shared/api.ts'
 import { dayMs } from '../../shared/clock.ts'
 import { alerts } from '../state/alerts.ts'
@@ -32,6 +33,7 @@ const tabs = {
     filters: ['owed=true'],
     matches: order => getOutstandingRefund(order) > 0 || getAlertedOrderNumbers().has(order.number),
   },
+  'awaiting-return': { filters: ['awaitingReturn=true'], matches: isAwaitingReturn },
   fulfilled: { filters: ['state=placed'], matches: order => order.state === 'placed' && order.packed !== false },
   refunded: {
     filters: ['refunded=true'],

@@ -1,12 +1,13 @@
 /** Keeps the orders behind the badges and Home current on every screen, by loading only what has changed. */
 import type { OrderWithBuyer } from '@bazaar/contract'
 import { ordersPerBuyerPage } from '@bazaar/contract/log/buyer-page'
-import { ApiRequestError, apiGet, delay } from '../../shared/api.ts'
+import { ApiRequestError, apiGet, catchApiError, delay } from '../../shared/api.ts'
 import { reloadOnChange } from '../state/changes.ts'
 import {
   cachedOrders,
   cacheOrderEvents,
   loadOrdersAwaitingRefund,
+  loadOrdersAwaitingReturn,
   loadOrdersByNumber,
   loadOrdersToShipWithoutOriginals,
 } from './order-cache.ts'
@@ -28,11 +29,16 @@ type Cursor = { position: number; index: number }
 /** Returns a function that stops it. */
 export function syncOrders(): () => void {
   let cursor: Cursor | null = null
+  let hasAwaitedReturns = false
 
   return reloadOnChange(minSyncIntervalMs, async () => {
     const isFirstLoad = cursor === null
     const advanced = cursor && (await loadChanges(cursor))
     cursor = advanced ?? (await loadLists())
+
+    // During an upgrade, the leader may not have this list yet. Everything else works without it.
+    if (advanced === null || !hasAwaitedReturns)
+      hasAwaitedReturns = (await catchApiError(loadOrdersAwaitingReturn)) === null
     if (advanced === null && !isFirstLoad) await delay(listReloadPauseMs)
   })
 }

@@ -8,6 +8,7 @@ import { Button, ButtonLink } from '../ui/button.tsx'
 import { ErrorAlert } from '../ui/form.tsx'
 import { Badge, EmptyState, PageHeader } from '../ui/layout.tsx'
 import { handleRowClick, SplitView } from '../ui/split-view.tsx'
+import { getExchangedStates } from './item-states.ts'
 import { cachedOrders, listedOrderNumbers } from './order-cache.ts'
 import { exportOrders } from './order-export.ts'
 import { OrderFilters, OrderTabs } from './order-filters.tsx'
@@ -114,7 +115,7 @@ function OrderRow({ order, isOpen }: { order: OrderWithBuyer; isOpen: boolean })
         <bdi class={name ? 'clip' : 'clip quiet'}>{name ?? describeUnknownCustomer(order)}</bdi>
         <TestBadge order={order} />
       </span>
-      <span class="what clip quiet">{summarizeLines(order)}</span>
+      <span class="what clip quiet">{summarizeLines(order, getExchangedStates(order))}</span>
       <span class="date quiet">{formatOrderTime(Date.parse(createdAt ?? ''))}</span>
       <span class="status">
         <StatusBadge order={order} />

@@ -18,7 +18,7 @@ import { Notice } from '../ui/layout.tsx'
 import { showToast } from '../ui/toast-state.ts'
 import { BuyerAddress } from './address.tsx'
 import { cachedOrders, cacheOrders, getCachedOriginal, loadOrder } from './order-cache.ts'
-import { ActionError, closeDialog, type DialogState, OrderDialog } from './order-dialog.tsx'
+import { ActionError, closeDialog, type DialogState, OrderDialog, openDialog } from './order-dialog.tsx'
 import { getLineTitle } from './order-helpers.ts'
 import { ItemRow } from './order-items.tsx'
 import { assertSameVersion, updateOrderIfUnchanged } from './order-updates.ts'
@@ -26,6 +26,7 @@ import { loadSkusWithoutShipping, needsShipping } from './parcel-contents.ts'
 import { getOutstandingRefund } from './refund-plan.ts'
 import { ReplacementList, useReplacements } from './replacement-links.tsx'
 import { canReplace, getPaidOrderNumber, type Item } from './replacements.ts'
+import type { ReturnChoice } from './return-plan.ts'
 import { EarlierRefunds } from './stripe-check.tsx'
 
 type Variant = { name: string; label: string }
@@ -34,12 +35,31 @@ type Variant = { name: string; label: string }
 type Row = { id: string; item: Item; wasReturned: boolean; units: number } & Choice
 type Choice = { name: string; quantity: number }
 
+/** What the seller had chosen in Return items. Only the dialog that opens next starts with it. */
+let handedOver: ReturnChoice | null = null
+
+export function openExchange(order: OrderDetails, choice: ReturnChoice): void {
+  handedOver = choice
+  openDialog(order, 'replace')
+}
+
+function takeHandedOver(): { initialChoices: ReadonlyMap<string, Choice>; restock: boolean } {
+  const { picked = [], restock = false } = handedOver ?? {}
+  handedOver = null
+
+  const choices = picked.map(
+    ({ item, units }) => [getRowId(item, false), { name: item.line.name, quantity: units }] as const,
+  )
+  return { initialChoices: new Map(choices), restock }
+}
+
 export function ReplacementDialog({ state }: { state: DialogState }) {
   const { order } = state
   const original = getCachedOriginal(order) ?? order
   const [key] = useState(generateIdempotencyKey)
-  const [choices, setChoices] = useState<ReadonlyMap<string, Choice>>(new Map())
-  const [isOldBack, setOldBack] = useState(false)
+  const [{ initialChoices, restock }] = useState(takeHandedOver)
+  const [choices, setChoices] = useState(initialChoices)
+  const [isOldBack, setOldBack] = useState(restock)
   const earlier = useReplacements(order)
   const lines = earlier.items.map(({ line }) => line)
   const { data: variantsBySku, error } = useAsyncData(() => fetchVariants(lines), [lines.length])
@@ -135,10 +155,12 @@ export function ReplacementDialog({ state }: { state: DialogState }) {
   )
 }
 
+const getRowId = ({ order, line }: Item, wasReturned: boolean): string => `${wasReturned} ${order.number} ${line.name}`
+
 function listRows(items: readonly Item[], choices: ReadonlyMap<string, Choice>): Row[] {
   return items.flatMap(item =>
     [true, false].flatMap(wasReturned => {
-      const id = `${wasReturned} ${item.order.number} ${item.line.name}`
+      const id = getRowId(item, wasReturned)
       const units = needsShipping(item.line.name) ? countReplaceable(item, wasReturned) : 0
       const { name = item.line.name, quantity = 0 } = choices.get(id) ?? {}
       return units > 0 ? { id, item, wasReturned, units, name, quantity: Math.min(quantity, units) } : []

@@ -1,5 +1,6 @@
 /** Links an order and its replacements to each other. */
 import type { OrderDetails, OrderWithBuyer } from '@bazaar/contract'
+import { formatUnits, listUnits } from '@bazaar/contract/rules/item-states'
 import { hasItemsToShip } from '@bazaar/contract/rules/order-status'
 import { getReplacedNumber } from '@bazaar/contract/rules/replacements'
 import { listSentItems } from '@bazaar/contract/rules/sent-items'
@@ -8,6 +9,7 @@ import { useAsyncData } from '../../shared/ui/hooks.ts'
 import { buildHref } from '../state/router.ts'
 import { Notice } from '../ui/layout.tsx'
 import { ExchangeSteps } from './exchange-steps.tsx'
+import { getExchangedStates } from './item-states.ts'
 import type { OrderControls } from './order-actions.tsx'
 import { cachedOrders, getCachedOriginal } from './order-cache.ts'
 import { summarizeLines } from './order-helpers.ts'
@@ -55,9 +57,15 @@ export function ReplacementList({ orders, hasFailed }: Replacements) {
         {' · '}
         {hasItemsToShip(order) ? t('Not shipped yet') : getOrderStatus(order).label}
       </p>
-      <small>{summarizeLines(order)}</small>
+      <small>{summarizeLines(order, getExchangedStates(order))}</small>
     </Notice>
   ))
+}
+
+/** Warns before a refund that the customer still has items that were replaced. */
+export function AwayItemsNotice({ order }: { order: OrderDetails }) {
+  const items = formatUnits(listUnits(getExchangedStates(getCachedOriginal(order) ?? order) ?? [], 'away'))
+  return items !== '' && <Notice title={t('Replaced, and not back yet: {items}', { items })} />
 }
 
 type LinksProps = { order: OrderWithBuyer; replacements: Replacements; controls: OrderControls }

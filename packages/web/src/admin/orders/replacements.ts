@@ -31,8 +31,8 @@ export async function loadReplacements(original: number): Promise<OrderWithBuyer
 /** After another return, the same item's share of a discount may differ by a cent. */
 export const isRoundingError = (amount: number): boolean => Math.abs(amount) <= 1 / 10 ** getShopDecimals()
 
-/** The request has totals, so a repeat or another person's click restocks nothing more. */
-export function restockOldUnit({ order, line }: Item): Promise<OrderDetails> {
+/** Restocks one old unit or writes it off. The request has totals, so a repeat changes nothing more. */
+export function recordOldUnit({ order, line }: Item, options: { restock?: false } = {}): Promise<OrderDetails> {
   const back = order.replaces?.items.map((item, index) => item.back + (order.lines[index] === line ? 1 : 0))
-  return updateOrderIfUnchanged(order, { back })
+  return updateOrderIfUnchanged(order, { back, ...options })
 }

@@ -1,4 +1,6 @@
+import type { OrderLine } from '@bazaar/contract'
 import { formatAddressLines } from '@bazaar/contract/rules/address'
+import { formatUnits } from '@bazaar/contract/rules/item-states'
 import { language, t } from '../../shared/i18n.ts'
 import { translateMethodTitle } from './components.tsx'
 import type { CheckoutOrder } from './order-data.ts'
@@ -13,9 +15,7 @@ export function OrderDelivery({ order }: { order: CheckoutOrder }) {
         <div key={index} class="stack">
           <div>
             <h2>{t('Replacement')}</h2>
-            <p class="quiet">
-              {replacement.lines.map(({ name, title = name, quantity }) => `${quantity} × ${title}`).join(', ')}
-            </p>
+            <p class="quiet">{formatUnits(listUnreturnedUnits(replacement.lines))}</p>
           </div>
           <Tracking tracking={replacement.tracking} />
         </div>
@@ -43,6 +43,9 @@ export function OrderDelivery({ order }: { order: CheckoutOrder }) {
     </>
   )
 }
+
+const listUnreturnedUnits = (lines: readonly OrderLine[]): OrderLine[] =>
+  lines.map(line => ({ ...line, quantity: line.quantity - line.returned })).filter(({ quantity }) => quantity > 0)
 
 const joinLines = (lines: readonly (string | null | undefined)[]): string => lines.filter(Boolean).join('\n')
 

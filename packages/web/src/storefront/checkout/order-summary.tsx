@@ -1,4 +1,5 @@
 import type { OrderLine } from '@bazaar/contract'
+import { formatUnits } from '@bazaar/contract/rules/item-states'
 import { formatTaxNote } from '@bazaar/contract/store/tax-note'
 import { useEffect } from 'preact/hooks'
 import { translateAdjustmentTitle } from '../../shared/adjustments.ts'
@@ -12,7 +13,7 @@ import type { CheckoutOrder } from './order-data.ts'
 
 /** What was ordered, and what it cost. */
 export function OrderSummary({ order }: { order: CheckoutOrder }) {
-  const { lines, extras, total, refunded, refundedOutside = 0 } = order
+  const { lines, extras, total, refunded, refundedOutside = 0, takenBack } = order
   const subtotal = lines.reduce((sum, { price, quantity }) => sum + price * quantity, 0)
 
   // The page is complete without the images.
@@ -22,9 +23,10 @@ export function OrderSummary({ order }: { order: CheckoutOrder }) {
     <div class="box stack">
       <ul class="lines">
         {lines.map(line => (
-          <OrderedItem key={line.name} line={line} />
+          <OrderedItem key={line.name} line={takenBack ? { ...line, returned: 0 } : line} />
         ))}
       </ul>
+      {takenBack && <TakenBackItems {...takenBack} />}
       <div class="sums">
         <AmountRow label={t('Subtotal')} amount={formatStorePrice(subtotal)} />
         {extras.map(({ title, price }) => (
@@ -57,6 +59,14 @@ export function OrderSummary({ order }: { order: CheckoutOrder }) {
     </div>
   )
 }
+
+/** After an exchange, these may be other sizes than the ones that were ordered. */
+const TakenBackItems = ({ returned, notSent }: NonNullable<CheckoutOrder['takenBack']>) => (
+  <>
+    {returned.length > 0 && <small>{t('Returned or removed: {items}', { items: formatUnits(returned) })}</small>}
+    {notSent.length > 0 && <small>{t('Not sent: {items}', { items: formatUnits(notSent) })}</small>}
+  </>
+)
 
 function OrderedItem({ line }: { line: OrderLine }) {
   const { name, title = name, quantity, returned, price } = line

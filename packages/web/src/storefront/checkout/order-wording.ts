@@ -24,11 +24,14 @@ export function describeOrderStatus(order: CheckoutOrder): [heading: string, det
   if (isWhollyWithdrawn(order)) return [t('We received your withdrawal')]
 
   if (state === 'packed' && needsShipping) {
-    const { replacements = [] } = order
+    const { replacements = [], takenBack } = order
     if (replacements.some(({ shippedAt }) => shippedAt === null)) return [t('We’re preparing your replacement')]
 
     const { lines } = replacements.at(-1) ?? order
-    if (lines.every(({ quantity, returned }) => returned === quantity)) return [t('We received your return')]
+    if (lines.every(({ quantity, returned }) => returned === quantity)) {
+      if (takenBack?.notSent.length) return [t('Your replacement was canceled')]
+      if (takenBack?.returned.length !== 0) return [t('We received your return')]
+    }
     if (replacements.length > 0) return [t('Your replacement is on its way')]
 
     if (order.isPickedUp) return [t('Your order was picked up')]

@@ -1,5 +1,6 @@
 import {
   BazaarError,
+  type BuyerOrder,
   type LoggedOrder,
   listWithdrawals,
   rethrowUnexpected,
@@ -8,8 +9,8 @@ import {
   type WithdrawalRequest,
   wasPaid,
 } from '@bazaar/contract'
+import { listItemStates, listUnits } from '@bazaar/contract/rules/item-states'
 import { hasItemsToShip, isSaleIntact } from '@bazaar/contract/rules/order-status'
-import { listSentItems } from '@bazaar/contract/rules/sent-items'
 import { LRUCache } from 'lru-cache'
 import type { BuyerRecord } from '../../../orders/buyers/buyer-entry.ts'
 import type { PaymentBasics } from '../payments/basics.ts'
@@ -56,14 +57,21 @@ export class BuyerOrders {
     return (await settler.settle(order.number, true).catch(rethrowUnexpected)) ?? order
   }
 
-  /** The replacements that are about to ship, or have shipped and weren't returned or replaced in turn. */
-  async listReplacements(order: StoreOrder): Promise<LoggedOrder[]> {
-    const replacements = order.packed ? await this.#deps.orders.listReplacements(order) : []
-    const items = listSentItems<LoggedOrder>(order, replacements)
-    const isKept = (other: LoggedOrder) => !other.replaces || items.some(item => item.order === other && item.kept > 0)
-    return replacements.filter(other =>
+  /** `replacements` has those that are about to ship, or have shipped and weren't returned or replaced in turn. */
+  async readExchanges(order: StoreOrder): Promise<{ replacements: LoggedOrder[] } & Pick<BuyerOrder, 'takenBack'>> {
+    const all = order.packed ? await this.#deps.orders.listReplacements(order) : []
+    const states = listItemStates<LoggedOrder>(order, all)
+    const isKept = (other: LoggedOrder) =>
+      !other.replaces || states.some(({ item, kept }) => item.order === other && kept > 0)
+    const replacements = all.filter(other =>
       other.packed ? other.state === 'placed' && isKept(other) : hasItemsToShip(other) && isSaleIntact(order),
     )
+    if (!all.some(({ replaces }) => replaces)) return { replacements }
+
+    return {
+      replacements,
+      takenBack: { returned: listUnits(states, 'returned'), notSent: listUnits(states, 'notSent') },
+    }
   }
 
   /** Records that a buyer withdraws from an order, or from part of it. A retry returns the first receipt. */

@@ -160,10 +160,9 @@ export async function buyerOrderRoutes(app: PublicApp, deps: BuyerOrderDeps): Pr
       // The page is still useful without the address, and an open cart has none.
       const order = await buyerOrders.find(page)
       const record = isAbandonedCart(order) ? null : await buyers.get(order.number).catch(rethrowUnexpected)
-      const data = toBuyerOrder(order, record ?? null, store.settings)
-      const replacements = (await buyerOrders.listReplacements(order)).map(other =>
-        toShipment(other, record?.buyer?.address),
-      )
+      const { takenBack, replacements: orders } = await buyerOrders.readExchanges(order)
+      const data = { ...toBuyerOrder(order, record ?? null, store.settings), takenBack }
+      const replacements = orders.map(other => toShipment(other, record?.buyer?.address))
       return { data: replacements.length === 0 ? data : { ...data, replacements } }
     },
   )

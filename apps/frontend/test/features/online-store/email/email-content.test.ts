@@ -356,3 +356,19 @@ t.test('an amount in forints shows decimals only if it has any', async t => {
   t.match(text, /HUF\s4,990$/m)
   t.match(text, /HUF\s748\.50$/m)
 })
+
+t.test('a refund email lists the size that came back, and not the one that was paid for', async t => {
+  const lines = ['Tee - M', 'Cap'].map(name => ({ name, quantity: 1, price: 30, returned: 1 }))
+  const replacement = {
+    ...order,
+    number: 1002,
+    packed: true,
+    lines: [{ name: 'TEE-L', title: 'Tee - L', quantity: 1, price: 0, returned: 1 }],
+    replaces: { order: 1001, items: [{ from: 1001, sku: 'Tee - M', back: 1 }] },
+  }
+  const listItems = (replacements: (typeof replacement)[]) =>
+    render({ kind: 'refunded', order: { ...order, packed: true, lines }, replacements }).text.match(/Tee - .|Cap/g)
+
+  t.strictSame(listItems([]), ['Tee - M', 'Cap'])
+  t.strictSame(listItems([replacement]), ['Tee - L', 'Cap'])
+})

@@ -5,12 +5,15 @@ import {
   type EmailKind,
   fromLoggedTracking,
   getTrackingUrl,
+  type ItemUnits,
   type Language,
+  type LoggedOrder,
   languages,
   type OrderTerms,
   sumAmounts,
 } from '@bazaar/contract'
 import { formatAddressLines } from '@bazaar/contract/rules/address'
+import { listItemStates, listUnits } from '@bazaar/contract/rules/item-states'
 import { isPartlyWithdrawn, isPickup, listWithdrawals } from '@bazaar/contract/rules/order-status'
 import { chooseCurrencyDisplay, followsEuRules } from '@bazaar/contract/store/region'
 import { translatePageTitles, translateTitle } from '@bazaar/contract/store/standard-titles'
@@ -37,6 +40,8 @@ export interface BuyerEmailInput {
   readonly refund?: OutboxEmail['refund']
   readonly messageText?: string | undefined
   readonly order: EmailedOrder
+  /** Only a refund's email needs them. */
+  readonly replacements?: readonly LoggedOrder[]
   readonly record: EmailBuyer
   /** The shop's public URL. Without one, links are relative to the buyer's order page. */
   readonly shopUrl?: string | undefined
@@ -190,23 +195,22 @@ function describeTracking(context: Context): Block[] {
 }
 
 /** Only the list of what was ordered has prices. */
-function listItems(context: Context, title: string, units: 'ordered' | 'remaining' | 'packed' | 'returned'): Block {
-  const { order, wording, formatMoney, getImagePath, needsShipping } = context
-  const items = order.lines.flatMap(({ name, title = name, quantity, returned, price }) => {
-    const remaining = quantity - returned
-    const count = { ordered: quantity, remaining, packed: remaining, returned }[units]
-    if (count === 0 || (units === 'packed' && !needsShipping(name))) return []
+function listItems(context: Context, title: string, units: 'ordered' | 'remaining' | 'packed'): Block {
+  const { order, formatMoney, needsShipping } = context
+  const items = order.lines.flatMap(line => {
+    const quantity = units === 'ordered' ? line.quantity : line.quantity - line.returned
+    if (quantity === 0 || (units === 'packed' && !needsShipping(line.name))) return []
 
-    const imagePath = getImagePath(name)
-    return {
-      title,
-      detail: wording.quantity(count),
-      amount: units === 'ordered' ? formatMoney(count * price) : undefined,
-      imageUrl: imagePath && resolveUrl(imagePath, context),
-    }
+    const amount = units === 'ordered' ? formatMoney(quantity * line.price) : undefined
+    return { ...describeItem({ ...line, quantity }, context), amount }
   })
 
   return { type: 'items', title, items }
+}
+
+function describeItem({ name, title = name, quantity }: ItemUnits, context: Context) {
+  const imagePath = context.getImagePath(name)
+  return { title, detail: context.wording.quantity(quantity), imageUrl: imagePath && resolveUrl(imagePath, context) }
 }
 
 function summarizeOrder(context: Context): Block[] {
@@ -281,11 +285,12 @@ function describeRefund({ order, refund, wording, formatMoney }: Context): Block
 
 /** The order doesn't say which items a refund pays for, so this lists all returns, or all of a canceled order. */
 function listRefundedItems(context: Context): Block[] {
-  const { order, wording } = context
+  const { order, replacements = [], wording } = context
   if (order.state === 'cancelled') return [listItems(context, wording.labels.orderSummary, 'ordered')]
 
-  const hasReturns = order.lines.some(({ returned }) => returned > 0)
-  return hasReturns ? [listItems(context, wording.labels.returnedSoFar, 'returned')] : []
+  const states = listItemStates<LoggedOrder>(order, replacements)
+  const items = listUnits(states, 'returned', 'notSent').map(units => describeItem(units, context))
+  return items.length === 0 ? [] : [{ type: 'items', title: wording.labels.returnedSoFar, items }]
 }
 
 function describePendingRefund({ order, wording, formatMoney }: Context): Block[] {

@@ -15,7 +15,7 @@ import { createAlertsEmail, createNewOrdersEmail, createTestEmail, maxDigestRows
 
 export interface EmailComposerDeps {
   readonly account: Pick<OnlineStore, 'settings' | 'currency'>
-  readonly orders: Pick<StoreOrders, 'findWithPayment'>
+  readonly orders: Pick<StoreOrders, 'findWithPayment' | 'listReplacements'>
   readonly brandImages: Pick<BrandImages, 'read'>
   readonly images: Pick<SkuImages, 'getVersion'>
   readonly needsShipping: NeedsShipping
@@ -36,7 +36,7 @@ export class EmailComposer {
     order: EmailedOrder,
     record: EmailBuyer,
   ): Promise<RenderedEmail> {
-    const { account, brandImages, images, needsShipping, getTimeZone, publicUrl } = this.#deps
+    const { account, orders, brandImages, images, needsShipping, getTimeZone, publicUrl } = this.#deps
 
     const getImagePath = (name: string) => {
       const version = images.getVersion(name)
@@ -48,6 +48,7 @@ export class EmailComposer {
       refund,
       messageText: getMessageText(record, messageAt),
       order,
+      replacements: kind === 'refunded' && order.packed ? await orders.listReplacements(order) : [],
       record: { ...record, orderUrl: record.orderUrl && publicUrl.updateOrderUrl(record.orderUrl) },
       shopUrl: publicUrl.base?.href,
       settings: account.settings,
