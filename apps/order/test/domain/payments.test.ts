@@ -437,7 +437,17 @@ t.test('a void order is restocked, owes nothing, and leaves the reports of past 
   t.equal(ledger.product('Tux')?.balance, 5)
   t.strictSame(await listOwed(), [])
 
-  const empty = { sales: [], refunded: 0, chargedBack: 0, tax: 0, extras: [], otherExtras: 0, payments: [], next: null }
+  const empty = {
+    sales: [],
+    exchanges: [],
+    refunded: 0,
+    chargedBack: 0,
+    tax: 0,
+    extras: [],
+    otherExtras: 0,
+    payments: [],
+    next: null,
+  }
   t.strictSame([await readSales(1), await readSales(2)], [empty, empty])
 })
 
