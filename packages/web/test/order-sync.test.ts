@@ -10,6 +10,7 @@ import {
   subscribeToOrders,
 } from '../src/admin/orders/order-cache.ts'
 import { syncOrders } from '../src/admin/orders/order-sync.ts'
+import { describePast } from '../src/admin/sales/report-loader.ts'
 import { openAdmin } from './fixtures/admin.ts'
 
 mock.timers.enable({ apis: ['setTimeout'] })
@@ -198,4 +199,19 @@ t.test('under an older leader the other lists stay current, and old items load a
     ordersAwaitingReturn.value.map(({ number }) => number),
     [2],
   )
+})
+
+t.test('a practice sale that is voided elsewhere makes the reports start over, unlike a cancellation', async t => {
+  const { shop } = openShop()
+  t.teardown(syncOrders())
+  await passTime(10_000)
+  const before = describePast()
+
+  shop.events.push(createOrder(1, { state: 'cancelled' }))
+  await passTime(10_000)
+  t.equal(describePast(), before)
+
+  shop.events.push(createOrder(1, { state: 'cancelled', data: { voided: 'practice sale' } }))
+  await passTime(10_000)
+  t.not(describePast(), before)
 })

@@ -10,6 +10,7 @@ import { countLowStock, createUnitsSoldLoader } from '../products/low-stock.ts'
 import { groupByListing } from '../products/store-order.ts'
 import { createReportLoader } from '../sales/report-loader.ts'
 import { parcelOrders, pickupOrders, shippableOrders } from '../shipping/ship-orders.ts'
+import { voidedSalesRevision } from '../state/changes.ts'
 import { formatCurrency, formatInteger, toShopDate } from '../state/format.ts'
 import { listingsBySku } from '../state/listing-state.ts'
 import { areProductsLoaded, products } from '../state/product-state.ts'
@@ -26,7 +27,7 @@ const unknown = '–'
 export function TodayFigures() {
   const date = today.value
   const hasOrders = userCan('orders')
-  const sales = useCurrentData(createReportLoader([date, date]), [date])
+  const sales = useCurrentData(createReportLoader([date, date]), [date, voidedSalesRevision.value])
   const unitsSold = useCurrentData(createUnitsSoldLoader(), [date])
 
   // Staff who only manage stock get only that figure.

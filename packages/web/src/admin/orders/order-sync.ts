@@ -1,8 +1,9 @@
 /** Keeps the orders behind the badges and Home current on every screen, by loading only what has changed. */
 import type { OrderWithBuyer } from '@bazaar/contract'
 import { ordersPerBuyerPage } from '@bazaar/contract/log/buyer-page'
+import { isVoidPracticeSale } from '@bazaar/contract/rules/order-status'
 import { ApiRequestError, apiGet, catchApiError, delay } from '../../shared/api.ts'
-import { reloadOnChange } from '../state/changes.ts'
+import { reloadOnChange, voidedSalesRevision } from '../state/changes.ts'
 import {
   cachedOrders,
   cacheOrderEvents,
@@ -57,6 +58,8 @@ async function loadChanges({ position, index }: Cursor): Promise<Cursor | null> 
     throw error
   })
   if (events === null || events.data.length === maxEventsPerSync) return null
+
+  if (events.data.some(isVoidPracticeSale)) voidedSalesRevision.value++
 
   const withoutBuyers = cacheOrderEvents(events.data.map(({ position: _, ...order }): OrderWithBuyer => order))
   const changedPages = new Set(changes.buyerPages)

@@ -2,7 +2,7 @@
 import type { Sales } from '@bazaar/client'
 import { addDays } from '@bazaar/contract/util/days'
 import { requestWithRetry } from '../../shared/api.ts'
-import { historyRevision } from '../state/changes.ts'
+import { historyRevision, voidedSalesRevision } from '../state/changes.ts'
 import { clusterStatus, latestFutureTimestampMs, loadClusterStatus } from '../state/cluster-status.ts'
 import { shopTimeZone, today } from '../state/time-zone.ts'
 import { joinReports, type ReportDateRange } from './sales-report.ts'
@@ -19,9 +19,15 @@ export const fetchSalesReport = ([from, to]: ReportDateRange): Promise<Sales> =>
 export const fetchSalesWithoutPayments = ([from, to]: ReportDateRange): Promise<Sales> =>
   requestWithRetry('GET', `/sales?from=${from}&to=${to}`, { timeoutMs: reportTimeoutMs })
 
-/** Stays the same for as long as the days before today, and the sales that have been reported, do. */
+/** Changes whenever the part of a report that was already read may be outdated, such as at midnight. */
 export const describePast = (): string =>
-  JSON.stringify([today.value, shopTimeZone.value, latestFutureTimestampMs.value, historyRevision.value])
+  JSON.stringify([
+    today.value,
+    shopTimeZone.value,
+    latestFutureTimestampMs.value,
+    historyRevision.value,
+    voidedSalesRevision.value,
+  ])
 
 /** The start of a report, which holds for as long as `describePast` returns `description`. */
 interface Past {

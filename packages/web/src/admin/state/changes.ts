@@ -12,6 +12,9 @@ const compareIntervalMs = 1000
 /** Changes when the sales of past days do. */
 export const historyRevision = signal<number | null>(null)
 
+/** Rises when a practice sale is voided. That changes past sales too, but only the order's event tells of it. */
+export const voidedSalesRevision = signal(0)
+
 let logIndex: number | null = null
 let knownRestores: number | undefined
 let latestPoll: Promise<void> = Promise.resolve()
