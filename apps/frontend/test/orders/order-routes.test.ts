@@ -561,6 +561,15 @@ tap.test('the admin looks up many orders with one request, and gets them as from
   }
 })
 
+tap.test('the order counts leave out the SKUs without shipping only for a tab that has their hash', async t => {
+  const { owner } = await setUpShop(t)
+  const read = async (hash: string) => (await owner.get(`/page/order-counts?skusHash=${hash}`)).json().data
+  const { skusWithoutShipping, skusHash, ...counts } = await read('outdated')
+
+  t.strictSame(skusWithoutShipping, [])
+  t.strictSame(await read(skusHash), counts)
+})
+
 tap.test('the admin learns which SKUs are reserved, also from the second page of reservations', async t => {
   const { owner, cluster } = await setUpShop(t)
   const listReserved = async () => (await owner.get('/page/reserved-skus')).json().data
