@@ -112,7 +112,7 @@ export async function loadList(
   await loadOrdersByNumber(list.peek().flatMap(({ number }) => (freshNumbers.has(number) ? [] : number)))
 }
 
-/** Afterward, the cache lacks exactly those of these orders that don't exist or are archived. */
+/** Caches these orders. One that doesn't exist or is archived is removed from the cache. */
 export async function loadOrdersByNumber(numbers: readonly number[]): Promise<void> {
   const orders = await fetchOrders(numbers)
   if (orders.length > 0) cacheFetchedOrders(orders)

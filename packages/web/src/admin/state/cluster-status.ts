@@ -10,7 +10,7 @@ export const preferredReplica = computed(() => {
   return liveReplicas.find(({ role }) => role === 'leader') ?? liveReplicas[0]
 })
 
-/** A lookup would then fail, but only after a long wait. Writes still work. */
+/** While every catalog is down, a lookup fails only after a long wait. Writes still work. */
 export const isCatalogDown = computed(() => clusterStatus.value?.catalogs.every(({ role }) => role === 'down') === true)
 
 /** If the shop's clock once ran ahead, records may be dated in the future. This is the latest such timestamp. */
