@@ -1,11 +1,11 @@
 import { assertShape } from '../../../test/support/assert-shape.ts'
 import './fixtures/browser-globals.ts'
-import { registerHooks } from 'node:module'
 import t from 'tap'
 import { getAvailableActions } from '../src/admin/orders/available-actions.ts'
 import { cachedOrders, cacheFetchedOrders } from '../src/admin/orders/order-cache.ts'
 import { createQueryMatcher } from '../src/admin/orders/order-query.ts'
 import { getOrderStatus } from '../src/admin/orders/order-status.ts'
+import { describeHistory } from '../src/admin/orders/order-timeline.ts'
 import { getAddressChecksum } from '../src/admin/shipping/address-checksum.ts'
 import {
   activeOrderNumber,
@@ -19,15 +19,6 @@ import { selectedNumbers, setSelected, targetOrders } from '../src/admin/shippin
 import { heldOrders, parcelOrders, pickupOrders } from '../src/admin/shipping/ship-orders.ts'
 import { nowMs, openAdmin } from './fixtures/admin.ts'
 import { createFailure, mockApi } from './fixtures/api.ts'
-
-// Node.js can't load JSX. The timeline doesn't use the one function that reaches it from this file.
-registerHooks({
-  load: (url, context, next) =>
-    url.endsWith('/order-labels.tsx')
-      ? { format: 'module', source: 'export const formatDay = null', shortCircuit: true }
-      : next(url, context),
-})
-const { describeHistory } = await import('../src/admin/orders/order-timeline.ts')
 
 const mugs = { name: 'MUG', title: 'Mug', price: 8, quantity: 3, returned: 0 }
 const payment = { status: 'paid', amount: 24, delivery: { title: 'Post', isPickup: false } }

@@ -1,18 +1,10 @@
 import './fixtures/browser-globals.ts'
-import { registerHooks } from 'node:module'
 import t from 'tap'
+import { cachedOrders } from '../src/admin/orders/order-cache.ts'
+import { describeHistory } from '../src/admin/orders/order-timeline.ts'
+import { listWithdrawalSentences } from '../src/admin/orders/withdrawal-wording.ts'
 import { openAdmin } from './fixtures/admin.ts'
 import { createOrder, stripePayment, threeMugs, yesterday } from './fixtures/orders.ts'
-
-// Node.js can't load JSX, so this stands in for the one function that is needed from such a file.
-const source = 'export const formatDay = ms => new Date(ms).toISOString().slice(0, 10)'
-registerHooks({
-  load: (url, context, next) =>
-    url.endsWith('/order-labels.tsx') ? { format: 'module', source, shortCircuit: true } : next(url, context),
-})
-const { describeHistory } = await import('../src/admin/orders/order-timeline.ts')
-const { cachedOrders } = await import('../src/admin/orders/order-cache.ts')
-const { listWithdrawalSentences } = await import('../src/admin/orders/withdrawal-wording.ts')
 
 openAdmin()
 
@@ -90,8 +82,8 @@ t.test("withdrawals quote the customer's items, and only the timeline keeps a se
     'The customer withdrew from the contract',
   ])
   t.strictSame(listWithdrawalSentences(createOrder(details)), [
-    'The customer withdrew from part of the order on 2026-12-02: “One mug”.',
-    'The customer withdrew from the contract on 2026-12-03.',
+    'The customer withdrew from part of the order on December 2: “One mug”.',
+    'The customer withdrew from the contract on December 3.',
   ])
 })
 

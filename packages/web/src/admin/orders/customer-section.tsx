@@ -22,8 +22,9 @@ import {
   parsePackerName,
   paymentMethodLabels,
 } from './order-helpers.ts'
-import { describeUnknownCustomer, formatOrderTime } from './order-labels.tsx'
+import { describeUnknownCustomer } from './order-labels.tsx'
 import { storeDataFields } from './order-timeline.ts'
+import { formatOrderTime } from './order-times.ts'
 
 /** How long after the last keystroke a note is saved. */
 const noteSaveDelayMs = 1000

@@ -1,34 +1,16 @@
 import type { OrderChange, OrderDetails, OrderWithBuyer } from '@bazaar/contract'
 import { isPickup } from '@bazaar/contract/rules/order-status'
-import type { ApiRequestError } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
-import { useAction } from '../../shared/ui/hooks.ts'
-import { hasPendingRequest } from '../state/outbox.ts'
 import { buildHref } from '../state/router.ts'
 import { Button, ButtonLink } from '../ui/button.tsx'
 import { getAvailableActions } from './available-actions.ts'
 import { listCustomerLinks } from './links-dialog.tsx'
+import type { OrderControls } from './order-controls.ts'
 import { type DialogName, openDialog } from './order-dialog.tsx'
 import { isOnlineOrder, isRegisterOrder } from './order-helpers.ts'
-import { explainingConflicts, shipOrder, updateOrderIfUnchanged } from './order-updates.ts'
+import { shipOrder, updateOrderIfUnchanged } from './order-updates.ts'
 import { markAsPickedUp } from './pickups.ts'
 import { isUnshipped } from './refund-plan.ts'
-
-export interface OrderControls {
-  readonly isBusy: boolean
-  readonly error: ApiRequestError | null
-  readonly run: (action: () => Promise<unknown>) => Promise<boolean>
-}
-
-/** Runs the panel's immediate actions on the order as it's drawn. */
-export function useOrderControls(order: OrderDetails): OrderControls {
-  const { run, isBusy, error } = useAction()
-  return {
-    isBusy: isBusy || hasPendingRequest(`/orders/${order.number}`),
-    error,
-    run: action => run(() => explainingConflicts(order, action)),
-  }
-}
 
 type ActionsProps = { order: OrderWithBuyer; replacements: readonly OrderDetails[]; controls: OrderControls }
 

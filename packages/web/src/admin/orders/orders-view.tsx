@@ -13,7 +13,7 @@ import { cachedOrders, listedOrderNumbers } from './order-cache.ts'
 import { exportOrders } from './order-export.ts'
 import { OrderFilters, OrderTabs } from './order-filters.tsx'
 import { getCustomerName, summarizeLines } from './order-helpers.ts'
-import { describeUnknownCustomer, formatOrderTime, ReplacementBadge, StatusBadge, TestBadge } from './order-labels.tsx'
+import { describeUnknownCustomer, ReplacementBadge, StatusBadge, TestBadge } from './order-labels.tsx'
 import {
   isLoadingOrders,
   loadOrders,
@@ -28,6 +28,7 @@ import {
 import { OrderPanel } from './order-panel.tsx'
 import { isOrderTab } from './order-query.ts'
 import { isPartlyRefunded } from './order-status.ts'
+import { formatOrderTime } from './order-times.ts'
 
 export function OrdersView() {
   const { itemId } = route.value

@@ -25,8 +25,8 @@ import { Dialog, DialogActions } from '../ui/dialog.tsx'
 import { showToast } from '../ui/toast-state.ts'
 import { ActionError } from './order-dialog.tsx'
 import { isOnlineOrder, isReplacement } from './order-helpers.ts'
-import { formatEventTime } from './order-labels.tsx'
 import { describeHistory } from './order-timeline.ts'
+import { formatEventTime } from './order-times.ts'
 
 /** Emails cause no order events, so an open panel asks for them this often. */
 const emailPollIntervalMs = 5000

@@ -1,7 +1,7 @@
 import type { OrderWithBuyer, Withdrawal } from '@bazaar/contract'
 import { listWithdrawals } from '@bazaar/contract/rules/order-status'
 import { t } from '../../shared/i18n.ts'
-import { formatDay } from './order-labels.tsx'
+import { formatDay } from './order-times.ts'
 
 /** Says what the customer withdrew from, leaving out what was resolved before their latest withdrawal. */
 export function listWithdrawalSentences(order: OrderWithBuyer): string[] {
