@@ -5,6 +5,7 @@ import {
   type Clock,
   type Command,
   type CommandResult,
+  indexByDecodedName,
   maxProducts,
   normalizeProductName,
   rethrowUnexpected,
@@ -191,9 +192,11 @@ function matchRows(list: readonly InitialProduct[], products: ProductStore): Mat
     if (product.sku !== undefined) bySku.set(product.sku, product)
   }
 
+  const byDecodedName = indexByDecodedName(products.all(), list)
   const rows = list.map((imported): MatchedRow => {
-    const product = products.get(imported.name) ?? bySku.get(getSku(imported)) ?? byName.get(imported.name) ?? null
-    return { imported, product }
+    const { name } = imported
+    const product = products.get(name) ?? bySku.get(getSku(imported)) ?? byName.get(name) ?? byDecodedName.get(name)
+    return { imported, product: product ?? null }
   })
 
   // A product without a SKU may be stored under what the list now gives as its title.
@@ -201,7 +204,8 @@ function matchRows(list: readonly InitialProduct[], products: ProductStore): Mat
   for (const row of rows) {
     if (row.product !== null) continue
 
-    const candidate = byName.get(row.imported.title ?? '')
+    const { title = '' } = row.imported
+    const candidate = byName.get(title) ?? byDecodedName.get(title)
     if (candidate === undefined || candidate.sku !== undefined || matchedProducts.has(candidate)) continue
 
     matchedProducts.add(candidate)

@@ -1,6 +1,6 @@
+import { decodeHtmlEntities, escapeHtmlEntities } from '@bazaar/contract/rules/html-entities'
 import t from 'tap'
 import { openProductFile, planImport, readProducts } from '../src/index.ts'
-import { decodeHtmlEntities, escapeHtmlEntities } from '../src/table/csv.ts'
 
 t.test('every spelling of a numeric entity is decoded, and survives an export as text', async t => {
   for (const [entity, text] of [
@@ -34,6 +34,9 @@ t.test("a product that an older release left encoded isn't added a second time",
   t.strictSame(await getChanges(`Name,Price,Stock\n${name},8,5`), [{ name: 'AC/DC', price: 8, quantity: 5 }])
   t.strictSame(await getChanges(`Name,Price,Stock\n${name},8,5`, { name }), [{ name, price: 8 }])
   t.strictSame(await getChanges(`SKU,Price\n${name},8`, { name: 'LP', sku: name }), [{ name: 'LP', price: 8 }])
+  t.strictSame(await getChanges(`SKU,Name,Price,Stock\nLP,${name},9,5`, { name }), [
+    { name, title: 'AC/DC', sku: 'LP' },
+  ])
   t.strictSame(await getChanges('Name,Price,Stock\nAC&amp;#x2F;DC,9,5\nAC/DC,8,5', { name }), [
     { name: 'AC/DC', price: 8, quantity: 5 },
   ])

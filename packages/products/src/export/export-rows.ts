@@ -1,6 +1,7 @@
+import { escapeHtmlEntities } from '@bazaar/contract/rules/html-entities'
 import { indexListingsBySku } from '../listings/match-listings.ts'
 import type { ShopListing, ShopProduct } from '../model/types.ts'
-import { escapeHtmlEntities, unescapeSpreadsheetText } from '../table/csv.ts'
+import { unescapeSpreadsheetText } from '../table/csv.ts'
 
 export interface ExportedListings {
   listings: readonly ShopListing[]

@@ -1,5 +1,6 @@
+import { escapeHtmlEntities } from '@bazaar/contract/rules/html-entities'
 import { listingFieldNames, listingFieldRules } from '@bazaar/contract/store/listing-rules'
-import { escapeHtmlEntities, escapeSpreadsheetText } from '../table/csv.ts'
+import { escapeSpreadsheetText } from '../table/csv.ts'
 import { type ExportGroup, type ExportRow, getExportSku, numberCells, toTable } from './export-rows.ts'
 
 const listingHeaders = [

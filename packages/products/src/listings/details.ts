@@ -1,5 +1,6 @@
 import type { ListingDelivery } from '@bazaar/contract'
 import { getMaxPrice } from '@bazaar/contract/api/limits'
+import { decodeHtmlEntities } from '@bazaar/contract/rules/html-entities'
 import { exampleLaunchTime, parseLaunchTime } from '@bazaar/contract/store/launch-time'
 import {
   type ListingTextName,
@@ -24,7 +25,6 @@ import {
 } from '../model/cell-values.ts'
 import { fieldLabels, phrase } from '../model/phrase.ts'
 import type { ListingDetails } from '../model/types.ts'
-import { decodeHtmlEntities } from '../table/csv.ts'
 import type { ProductField } from '../table/export-formats.ts'
 import type { RowGroup } from '../table/groups.ts'
 import type { SelectedRow } from '../table/select-rows.ts'

@@ -93,26 +93,3 @@ export function unescapeSpreadsheetText(cell: string): string {
     unprefixed !== cell && [...autoConvertedPatterns, legacyMonthPattern].some(pattern => pattern.test(unprefixed))
   return wasEscaped ? cell.slice(1) : cell
 }
-
-const namedEntities: Record<string, string> = { amp: '&', lt: '<', gt: '>', quot: '"', apos: "'", nbsp: ' ' }
-const entityPattern = /&(?:(amp|lt|gt|quot|apos|nbsp)|#(\d+)|#[xX]([\da-fA-F]+));/g
-const maxCodePoint = 0x10ffff
-
-/** Turns `Tom &amp; Kate&#39;s` into `Tom & Kate's`. Etsy and other platforms export their text as HTML. */
-export function decodeHtmlEntities(text: string): string {
-  return text.replace(entityPattern, (entity, name, decimal, hex) => {
-    if (name !== undefined) return namedEntities[name] ?? entity
-
-    const code = decimal === undefined ? Number.parseInt(hex, 16) : Number(decimal)
-    if (code > maxCodePoint) return entity
-
-    // Older systems write `&#146;` for an apostrophe. HTML reads these numbers as windows-1252, not as control codes.
-    const isWindowsCode = code >= 0x80 && code <= 0x9f
-    return isWindowsCode ? new TextDecoder('windows-1252').decode(Uint8Array.of(code)) : String.fromCodePoint(code)
-  })
-}
-
-/** Escapes HTML entities for export (`&amp;` becomes `&amp;amp;`), because imports decode them. */
-export function escapeHtmlEntities(text: string): string {
-  return text.replace(entityPattern, entity => `&amp;${entity.slice(1)}`)
-}

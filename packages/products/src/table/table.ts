@@ -1,4 +1,5 @@
 import { maxProducts } from '@bazaar/contract/api/limits'
+import { decodeHtmlEntities } from '@bazaar/contract/rules/html-entities'
 import { parseAmount } from '../model/amount.ts'
 import {
   decodeWooCommerceCommas,
@@ -19,7 +20,7 @@ import {
   type SavedColumnMappings,
 } from './columns.ts'
 import { findColumnWarnings, type MappedTable, mapCountHeading, mapInventoryColumns } from './count-columns.ts'
-import { decodeHtmlEntities, type Sheet, unescapeSpreadsheetText } from './csv.ts'
+import { type Sheet, unescapeSpreadsheetText } from './csv.ts'
 import type { ProductField } from './export-formats.ts'
 import { mapExportIds } from './export-ids.ts'
 import { assertKnownLayout, mapTranslatedWooCommerce } from './layouts.ts'
