@@ -16,7 +16,7 @@ t.test('a heading that gives a price by weight or measure gets a note, in seven 
   t.strictSame(await readUnitNotes('Name;Price (per kg)\nBrie;9'), [`${label}: "Price (per kg)"`])
 
   for (const heading of split(`Price per kg|Price/kg|price_per_m|PricePerKg|Price per pound|Price / lb|Price per yard
-    |Price per m²|Price per sq ft|€/m|Price (100g)|Preis je 100 g|Kilopreis|Meterpreis|kg-Preis|Preis pro lfm
+    |Price per m²|Price per sq ft|Price/ft|€/m|Price (100g)|Preis je 100 g|Kilopreis|Meterpreis|kg-Preis|Preis pro lfm
     |Quadratmeterpreis|Preis (€/l)|Prix au kilo|Prix au mètre|Prix le litre|Precio por metro|Precio por kilogramo
     |Prezzo al chilo|Prezzo all'etto|Preço por quilo|Preço por quilograma|Prijs per meter|Literprijs`)) {
     t.strictSame(await readPriceHeading(heading), [`${label}: "${heading}"`], heading)
@@ -25,7 +25,7 @@ t.test('a heading that gives a price by weight or measure gets a note, in seven 
 
 t.test('other headings get none', async t => {
   for (const heading of split(`Price per item|Unit price|Prix à l'unité|Price L|Price in pounds|Price (pounds)
-    |Preis inkl. 19 % MwSt.|Prezzo netto|Prezzo al pubblico|Price (GBP)|Instagram price`)) {
+    |Preis inkl. 19 % MwSt.|Prezzo netto|Prezzo al pubblico|Price (GBP)|Price (Ft)|Instagram price`)) {
     t.strictSame(await readPriceHeading(heading), [], heading)
   }
 })
@@ -35,7 +35,7 @@ t.test('a column of units names the products that are priced by measure', async 
     `${label}: "Brie" ("kg"), "Rope" ("m")`,
   ])
 
-  for (const heading of split(`UOM|Unit of Measure|Sold by|Price unit|Price per|Einheit|Mengeneinheit|Maßeinheit|ME
+  for (const heading of split(`UOM|UOM_Name|Unit of Measure|Sold by|Price unit|Price per|Einheit|Mengeneinheit|Maßeinheit|ME
     |Unité|Unité de vente|Unidad de medida|Unità di misura|U.M.|Unidade|Eenheid|Verkoopeenheid`)) {
     t.strictSame(await readUnitNotes(`Name;Price;${heading}\nBrie;9;kg`), [`${label}: "Brie" ("kg")`], heading)
   }
@@ -46,11 +46,18 @@ t.test('a column of units names the products that are priced by measure', async 
 })
 
 t.test("an item's own size or weight isn't the measure of its price", async t => {
-  for (const unit of split("each|Stück|pcs|500 g|750ml|Bag of 2 kg|à l'unité|Set")) {
+  for (const unit of split("each|Stück|pcs|500 g|750ml|Bag of 2 kg|Bottle (750 ml)|1 kg bag|à l'unité|Set")) {
     t.strictSame(await readUnitNotes(`Name;Price;Unit\nBrie;9;${unit}`), [], unit)
   }
 
-  for (const headings of ['Weight;Unit', 'Inhalt;Einheit', 'Shelf;Variant Weight Unit', 'Shelf;Purchase unit']) {
+  for (const headings of split(`Weight;Unit|Inhalt;Einheit|Inhalt;Maßeinheit|Pack size;UOM|Net qty;Unit
+    |Grundpreis;Einheit|Shelf;Variant Weight Unit|Shelf;Purchase unit`)) {
     t.strictSame(await readUnitNotes(`Name;Price;${headings}\nBrie;9;2;kg`), [], headings)
+  }
+})
+
+t.test("a unit beside a weight is the price's if its heading says so, or if the weight has its own", async t => {
+  for (const headings of ['Weight;Price unit', 'Weight;Sold by', 'Gewicht;Verkaufseinheit', 'Weight (kg);Unit']) {
+    t.strictSame(await readUnitNotes(`Name;Price;${headings}\nRope;9;2;m`), [`${label}: "Rope" ("m")`], headings)
   }
 })

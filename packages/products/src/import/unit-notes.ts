@@ -14,25 +14,27 @@ const longUnit = anyOf(`(?:[kcq]h?u?ilo|[ck]enti|zenti|mill?i|quadrat|kubik|lauf
 /** These letters are also sizes and articles, so in a heading they count only after a word such as `per`. */
 const shortUnit = anyOf('g gr m l')
 
-const per = `(?:[/([]|\\b${anyOf('per pro je par por au al le el il')} )`
+const per = `(?:/|\\b${anyOf('per pro je par por au al le el il')} ) ?`
 const amount = '(?:\\d[\\d.,]* ?)'
+const unit = `(?:${longUnit}|${shortUnit})\\b(?!['’])`
 
-/** `Price (£)` may be spelled `Price in pounds`, so a pound is a weight only after a word such as `per`. */
+/** `Price in pounds` and `Price (Ft)` name a currency, so these are units only after a word such as `per`. */
+const currencyLookalike = '(?:pound|libra|(?<!sq )ft)'
+
+/** Matches `Price per m`, `Price (100 g)`, and `Kilopreis`. */
 const headingPattern = new RegExp(
-  `(?:^|[^a-z])(?!pound|libra)${longUnit}(?:preis|prijs|price)?\\b|` +
-    `(?:${per} ?${amount}?|${amount})${shortUnit}\\b(?!['’])|(?![([])${per} ?(?:pound|libra)\\b`,
+  `${per}${amount}?${unit}|(?:[([]|${amount})${shortUnit}\\b|` +
+    `(?:^|[^a-z])(?!${currencyLookalike})${longUnit}(?:preis|prijs|price)?\\b`,
 )
 
-/** `500 g` and `Bag of 2 kg` are the size of one item, but `1 kg` and `100 g` are usual measures for a price. */
-const cellPattern = new RegExp(
-  `^(?:[^\\d]*${per} ?${amount}?|(?:1|100|1000) ?|[^\\d]*\\b)(?:${longUnit}|${shortUnit})\\b(?!['’])`,
-)
+/** `500 g` and `Bottle (750 ml)` are the size of one item, but `1 kg` and `100 g` are usual measures for a price. */
+const cellPattern = new RegExp(`^\\D*(?:\\b|${per}${amount})${unit}|^(?:1|100|1000) ?${unit}\\.?$`)
 
-const unitHeading = anyOf(`units? einheit unite unidad unita unidade eenheid`)
+const unitHeading = anyOf('units? einheit unite unidad unita unidade eenheid')
 
 /** Every word must be known, which keeps out `Weight unit` and `Purchase unit`. */
 const unitHeadingPattern = new RegExp(
-  `^${anyOf(`${unitHeading} uom um udm me per pro par por je soldby soldper pricedby pricedper measure(?:ment)?`)}$|` +
+  `^${anyOf(`${unitHeading} uom(?:name|code)? um udm me per pro par por je soldby soldper pricedby pricedper measure(?:ment)?`)}$|` +
     `^${anyOf('price pricing sales? selling base preis verkaufs mengen ma(?:ß|ss) basis prijs verkoop meet maat')}` +
     `(?:${unitHeading}|uom|per|pro)$|^(?:prix|precio|prezzo|preco)(?:par|por|per|al|au)$|` +
     `^${unitHeading}(?:of|de|di|and)?` +
@@ -42,8 +44,11 @@ const unitHeadingPattern = new RegExp(
 /** In `Weight,Unit`, the unit belongs to the weight. */
 const measurementPattern = new RegExp(
   anyOf(`weight length width height volume content gewicht lange breite hohe inhalt fullmenge poids longueur conten peso
-    longitud lunghezza comprimento conteudo lengte inhoud`),
+    longitud lunghezza comprimento conteudo lengte inhoud packsize ^net(?:qty|quantity) grundpreis`),
 )
+
+/** These say that the unit is the one in which the product is sold, whichever column precedes it. */
+const sellingPattern = new RegExp(anyOf('pri pre[iczo] sale sell sold verk ven[dt] ^(?:per|pro|par|por|je)$'))
 
 export function findUnitNotes(table: ProductTable, rows: readonly SelectedRow[]): ImportNote[] {
   const { headers, columns } = table
@@ -55,15 +60,19 @@ export function findUnitNotes(table: ProductTable, rows: readonly SelectedRow[])
 
   const unitColumns = [...headers.keys()].filter(column => isUnitColumn(headers, column))
   return rows.flatMap(({ row, group, title }): ImportNote[] => {
-    const unit = unitColumns.map(column => row.getCell(column) || group.head.getCell(column)).find(isMeasure)
-    return unit === undefined ? [] : [[label, `${quoteValue(title || row.get('sku'))} (${quoteValue(unit)})`]]
+    const measure = unitColumns.map(column => row.getCell(column) || group.head.getCell(column)).find(isMeasure)
+    return measure === undefined ? [] : [[label, `${quoteValue(title || row.get('sku'))} (${quoteValue(measure)})`]]
   })
 }
 
 function isUnitColumn(headers: readonly string[], column: number): boolean {
   const name = normalizeHeader((headers[column] ?? '').replaceAll(/\(.*\)/g, ''))
-  const followsMeasurement = measurementPattern.test(normalizeHeader(headers[column - 1] ?? ''))
-  return unitHeadingPattern.test(name) && !(followsMeasurement && new RegExp(`^${unitHeading}$`).test(name))
+  if (!unitHeadingPattern.test(name)) return false
+
+  const previous = headers[column - 1] ?? ''
+  const previousLacksUnit =
+    measurementPattern.test(normalizeHeader(previous)) && !headingPattern.test(toWords(previous))
+  return !previousLacksUnit || sellingPattern.test(name)
 }
 
 /** A longer cell is a description, and searching it would be slow. */
