@@ -147,7 +147,7 @@ export function pickLikelyHeadings(field: 'price' | 'quantity', headings: readon
 /** These say that a number is stock, whatever else the heading says, as in `Stock Leeds` and `Boxes on hand`. */
 const plainStockPattern = new RegExp(
   anyOf(`stock invent onhand bestand lager vorrat existencia giacenz scort magazzino estoque voorraad avail verfugbar
-    disponi beschikba ^[qs]oh$`),
+    disponi beschikba in(?:warehouse|store|shop) onshelf ^[qs]oh$`),
 )
 
 /** These may count anything, so the heading's other words must be about stock too, unlike in `Thread count`. */
@@ -158,8 +158,8 @@ const bareCountPattern = new RegExp(
 
 /** A quantity that describes one item, as in `Pack qty` and `Anzahl Seiten`. */
 const contentsPattern = new RegExp(
-  anyOf(`pack case box carton bundle uom per(?:unit|item|set) net pages karton gebinde inhalt full vpe seiten colis boite
-    lot conditionnement caja paquete envase confezion scatola caixa embalagem pacote doos verpak inhoud pagina`),
+  anyOf(`pack case box carton bundle uom per(?:unit|item|set) ^net pages karton gebinde inhalt full vpe seiten colis boite
+    ^lot lot$ conditionnement caja paquete envase confezion scatola caixa embalagem pacote doos verpak inhoud pagina`),
 )
 
 /** Whether a heading in a product list speaks of stock. Such a list has many other numbers, such as a pack's size. */
