@@ -28,10 +28,27 @@ t.test('following the advice lets a title be corrected, also after a first impor
   t.strictSame(await getChanges('Mug', { name: 'Mgu', sku: '1' }), [{ name: 'Mgu', title: 'Mug' }])
 })
 
+t.test("a row without an ID doesn't keep the advice from the others", async t => {
+  t.strictSame((await read('ID,Name,Price\n1,Mug,9\n,Cap,7\n,Pin,2')).notes, ['not used: "ID"', advice('ID')])
+})
+
+t.test("a remembered choice that wins over a later file's own SKUs gets a warning", async t => {
+  const savedMappings = [['ID', 'SKU']] as const
+  const text = 'ID,SKU,Name,Price\n1,MUG,Mug,9'
+  t.strictSame((await read(text, { savedMappings })).warnings, [
+    'an earlier choice makes "ID" the SKU, but the SKUs may be in "SKU"; if so, ' +
+      'set "SKU" to "SKU" under Columns in the admin, or add --column "SKU=SKU"',
+  ])
+
+  t.strictSame((await read(text, { overrides: new Map(savedMappings) })).warnings, [])
+  t.strictSame((await read(text, { savedMappings: [...savedMappings, ['SKU', 'not used']] })).warnings, [])
+  t.strictSame((await read('ID,SKU,Name,Price\n1,,Mug,9', { savedMappings })).warnings, [])
+})
+
 t.test("an ID that can't or needn't be the SKU gets no advice", async t => {
   for (const text of [
     'ID,SKU,Name,Price\n1,A,Mug,9\n2,B,Mug,7',
-    'ID,Name,Price\n1,Mug,9\n,Cap,7',
+    'ID,Name,Price\n,Mug,9\n,Cap,7',
     'ID,Name,Size,Price\n1,Tee,S,9\n1,Tee,M,9',
     'ID,Name,Stock\n1,Mug,9',
   ]) {

@@ -73,7 +73,10 @@ export function noteUnusedColumns(
   return [...notes, [label, formatColumnHint(headings, 'SKU')]]
 }
 
-/** A column that the owner chose keeps its role, or choosing a sale's dates before its price would seem to fail. */
+/**
+ * An owner may choose the column of a sale's dates before that of its price. It has no effect yet, but keeps its role,
+ * because the choice would otherwise seem to have failed.
+ */
 export function markUnusedColumns(
   { headers, fileColumns }: ProductTable,
   unused: readonly number[],
@@ -129,13 +132,13 @@ function hasNamesakes(rows: readonly SelectedRow[]): boolean {
 }
 
 /**
- * WooCommerce and SumUp link variations to their products by ID, so their IDs must stay IDs. So must those of namesakes,
- * because an earlier import may have put them into the products' names.
+ * WooCommerce and SumUp link variations to their products by ID, which fails if the ID becomes the SKU. If two rows
+ * have the same title, an earlier import may have named a product `Mug - 2`, and the SKU `2` wouldn't find it.
  */
 function couldIdsBeSkus(table: ProductTable, rows: readonly SelectedRow[]): boolean {
   if (table.columns.id.length === 0 || table.isStockCount || table.isFromWooCommerce || table.isFromSumUp) return false
 
-  const ids = rows.map(({ row }) => toSingleLine(row.get('id')))
-  const hasOwnIds = !ids.includes('') && new Set(ids).size === ids.length
+  const ids = rows.map(({ row }) => toSingleLine(row.get('id'))).filter(id => id !== '')
+  const hasOwnIds = ids.length > 0 && new Set(ids).size === ids.length
   return hasOwnIds && rows.every(({ row }) => row.get('sku') === '') && !hasNamesakes(rows)
 }

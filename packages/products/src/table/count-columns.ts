@@ -3,7 +3,7 @@ import { noPattern, parseWholeNumber, yesPattern } from '../model/cell-values.ts
 import { phrase } from '../model/phrase.ts'
 import { quoteValues } from '../model/validation.ts'
 import { findUnknownColumns, formatColumnHint, type HeaderMapping } from './columns.ts'
-import { normalizeHeader } from './export-formats.ts'
+import { headerAliases, normalizeHeader } from './export-formats.ts'
 import {
   isCountedHeading,
   isLikelyCountHeading,
@@ -81,7 +81,7 @@ export function findColumnWarnings(table: MappedTable): string[] {
   const checks = table.isStockCount
     ? [checkWithheldUnits, checkCommittedUnits, checkWithheldText, checkOtherCounts, checkUnusedPrices]
     : [checkWithheldUnits, checkOtherCounts, checkRememberedPrice]
-  return checks.flatMap(check => check(table) ?? [])
+  return [...checks, checkRememberedSku].flatMap(check => check(table) ?? [])
 }
 
 function checkWithheldUnits(table: MappedTable): string | null {
@@ -175,6 +175,27 @@ function checkRememberedPrice(table: MappedTable): string | null {
   return phrase('an earlier choice makes {heading} the price, but it may be the stock; if so, {hint}', {
     heading: quoteValues(headings),
     hint: formatColumnHint(headings, 'quantity'),
+  })
+}
+
+/**
+ * An owner may have made `ID` the SKU for a file that had no SKUs. In a later file that has both, the same ID may
+ * belong to another product, which the row would then overwrite.
+ */
+function checkRememberedSku(table: MappedTable): string | null {
+  const { headers, mapping } = table
+  const remembered = mapping.columns.sku.filter(column => mapping.rememberedColumns.includes(column))
+  if (remembered.length === 0) return null
+
+  const aliases = headerAliases.sku.join(' ').split(' ')
+  const columns = findUnknownColumns(headers, mapping).filter(column => getValues(table, column).length > 0)
+  const others = getHeadings(table, columns).filter(heading => aliases.includes(normalizeHeader(heading)))
+  if (others.length === 0) return null
+
+  return phrase('an earlier choice makes {heading} the SKU, but the SKUs may be in {others}; if so, {hint}', {
+    heading: quoteValues(getHeadings(table, remembered)),
+    others: quoteValues(others),
+    hint: formatColumnHint(others, 'SKU'),
   })
 }
 
