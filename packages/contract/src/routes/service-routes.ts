@@ -35,7 +35,8 @@ import type { RawBody } from './route-map.ts'
  * 3. Add a method to `packages/client/src/services/catalog-client.ts`.
  * 4. Add that method's name to `CatalogReader` in `apps/frontend/src/products/catalog-pool.ts`.
  * 5. Pass the frontend's `catalogPool` to the public route's plugin, and call the method through `catalogPool.read`,
- *    as `apps/frontend/src/wiring/create-components.ts` does. The pool tries the other catalogs if one fails.
+ *    as `changedSince` in `apps/frontend/src/wiring/create-components.ts` does. The pool tries the other catalogs if
+ *    one is unavailable, but passes on an older one's `ROUTE_NOT_FOUND`, so decide what your route does with it.
  */
 export interface CatalogRoutes extends MonitoringRoutes {
   'GET /products': { query: Static<typeof CatalogListQuery>; response: CatalogPage | string }
