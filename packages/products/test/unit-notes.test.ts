@@ -16,7 +16,8 @@ t.test('a heading that gives a price by weight or measure gets a note, in seven 
   t.strictSame(await readUnitNotes('Name;Price (per kg)\nBrie;9'), [`${label}: "Price (per kg)"`])
 
   for (const heading of split(`Price per kg|Price/kg|price_per_m|PricePerKg|Price per pound|Price / lb|Price per yard
-    |Price per m²|Price per sq ft|Price/ft|€/m|Price (100g)|Preis je 100 g|Kilopreis|Meterpreis|kg-Preis|Preis pro lfm
+    |Price per m²|Price per sq ft|Price/ft
+    |€/m|Price (100g)|Preis je 100 g|Kilopreis|Meterpreis|kg-Preis|Preis pro lfm
     |Quadratmeterpreis|Preis (€/l)|Prix au kilo|Prix au mètre|Prix le litre|Precio por metro|Precio por kilogramo
     |Prezzo al chilo|Prezzo all'etto|Preço por quilo|Preço por quilograma|Prijs per meter|Literprijs`)) {
     t.strictSame(await readPriceHeading(heading), [`${label}: "${heading}"`], heading)
@@ -35,7 +36,8 @@ t.test('a column of units names the products that are priced by measure', async 
     `${label}: "Brie" ("kg"), "Rope" ("m")`,
   ])
 
-  for (const heading of split(`UOM|UOM_Name|Unit of Measure|Sold by|Price unit|Price per|Einheit|Mengeneinheit|Maßeinheit|ME
+  for (const heading of split(`UOM|UOM_Name|Unit of Measure|Sold by
+    |Price unit|Price per|Einheit|Mengeneinheit|Maßeinheit|ME
     |Unité|Unité de vente|Unidad de medida|Unità di misura|U.M.|Unidade|Eenheid|Verkoopeenheid`)) {
     t.strictSame(await readUnitNotes(`Name;Price;${heading}\nBrie;9;kg`), [`${label}: "Brie" ("kg")`], heading)
   }

@@ -34,7 +34,8 @@ const unitHeading = anyOf('units? einheit unite unidad unita unidade eenheid')
 
 /** Every word must be known, which keeps out `Weight unit` and `Purchase unit`. */
 const unitHeadingPattern = new RegExp(
-  `^${anyOf(`${unitHeading} uom(?:name|code)? um udm me per pro par por je soldby soldper pricedby pricedper measure(?:ment)?`)}$|` +
+  `^${anyOf(`${unitHeading} uom(?:name|code)? um udm me per pro par por je soldby soldper pricedby pricedper
+    measure(?:ment)?`)}$|` +
     `^${anyOf('price pricing sales? selling base preis verkaufs mengen ma(?:ß|ss) basis prijs verkoop meet maat')}` +
     `(?:${unitHeading}|uom|per|pro)$|^(?:prix|precio|prezzo|preco)(?:par|por|per|al|au)$|` +
     `^${unitHeading}(?:of|de|di|and)?` +

@@ -158,8 +158,9 @@ const bareCountPattern = new RegExp(
 
 /** A quantity that describes one item, as in `Pack qty` and `Anzahl Seiten`. */
 const contentsPattern = new RegExp(
-  anyOf(`pack case box carton bundle uom per(?:unit|item|set) ^net pages karton gebinde inhalt full vpe seiten colis boite
-    ^lot lot$ conditionnement caja paquete envase confezion scatola caixa embalagem pacote doos verpak inhoud pagina`),
+  anyOf(`pack case box carton bundle uom per(?:unit|item|set) ^net pages karton gebinde inhalt full vpe seiten colis
+    boite ^lot lot$ conditionnement caja paquete envase confezion scatola caixa embalagem pacote doos verpak inhoud
+    pagina`),
 )
 
 /** Whether a heading in a product list speaks of stock. Such a list has many other numbers, such as a pack's size. */
