@@ -59,12 +59,18 @@ export type Tab = { href: string; label: string; count?: number | undefined; isC
 export const Tabs = ({ label, tabs }: { label: string; tabs: readonly Tab[] }) => (
   <nav class="tabs" aria-label={label}>
     {tabs.map(({ href, label, count = 0, isCurrent }) => (
-      <a key={href} href={href} aria-current={isCurrent ? 'page' : undefined}>
+      <a key={href} href={href} aria-current={isCurrent ? 'page' : undefined} ref={isCurrent ? revealTab : null}>
         {label} {count > 0 && <span>{formatInteger(count)}</span>}
       </a>
     ))}
   </nav>
 )
+
+/** On a phone, a link may lead to a tab that is beyond the edge of the screen. */
+function revealTab(tab: HTMLElement | null): void {
+  const bar = tab?.parentElement
+  if (tab && bar) bar.scrollLeft += Math.max(0, tab.getBoundingClientRect().right - bar.getBoundingClientRect().right)
+}
 
 export type Figure = { label: string; value: ComponentChildren; hint?: ComponentChildren; href?: string | undefined }
 
