@@ -472,6 +472,7 @@ t.test("the customer's page shows the replacement, with its tracking first", asy
 })
 
 t.test('Home lists an old item until it is written off, and nothing then says that it came back', async t => {
+  await (await sell()).replace()
   const sale = await sell()
   const replacement = await sale.replace()
   const tab = await pickItem(t, sale.number)
