@@ -35,6 +35,20 @@ t.test("status doesn't advise starting the processes of an unreachable node", as
   t.strictSame(listProblems({ ...status, machines }), ['node b is not responding'])
 })
 
+t.test("status says on which node a crashing process's log is", async t => {
+  const crashing = { state: 'down', trouble: 'keeps crashing' } as const
+  const status = createStatus(
+    { name: 'order-1', machine: 'a', ...crashing },
+    { name: 'order-2', machine: 'b', ...crashing },
+  )
+  const machines = ['a', 'b'].map(name => ({ name, trouble: null }))
+
+  t.strictSame(listProblems({ ...status, machine: 'a', machines }), [
+    `order-1 keeps crashing; view its log with: ${bazaarCommand} logs order-1 --data /d`,
+    'order-2 keeps crashing; view its log on node b with: bazaar logs order-2',
+  ])
+})
+
 t.test('a command waits for a frontend that restarts, even with the whole shop', async t => {
   const starting = withFrontend('starting')
   const answers = [withFrontend('down'), null, withFrontend('down'), starting]

@@ -14,12 +14,16 @@ import { pollUntil } from '@bazaar/contract'
 const defaultRestartGapMs = 10_000
 
 /** Returns null if the process has no problem. One that is merely starting has none. */
-export function describeProcessProblem(process: ProcessStatus, dataDirectory: string): string | null {
-  const { name, state, trouble } = process
-  const formatCommand = (action: string) => formatShopCommand(dataDirectory, `${action} ${name}`)
+export function describeProcessProblem(process: ProcessStatus, shop: SupervisorStatus): string | null {
+  const { name, state, trouble, machine } = process
+  const formatCommand = (action: string) => formatShopCommand(shop.data, `${action} ${name}`)
 
   if (state === 'paused') return `${name} is paused; resume it with: ${formatCommand('resume')}`
-  if (isCrashLooping(process)) return `${name} ${trouble}; view its log with: ${formatCommand('logs')}`
+  if (isCrashLooping(process)) {
+    // Unlike the other commands, `logs` doesn't reach other nodes.
+    if (machine !== shop.machine) return `${name} ${trouble}; view its log on node ${machine} with: bazaar logs ${name}`
+    return `${name} ${trouble}; view its log with: ${formatCommand('logs')}`
+  }
   // A process that is down because of its trouble would only stop again.
   if (trouble) return `${name}: ${trouble}`
   return state === 'down' ? `${name} is down; start it with: ${formatCommand('start')}` : null
@@ -48,7 +52,7 @@ export async function waitForFrontend(
 
   const frontend = findStoppedFrontend(status)
   if (frontend === undefined) return status
-  throw new ClusterError('WRONG_STATE', describeProcessProblem(frontend, status.data) as string)
+  throw new ClusterError('WRONG_STATE', describeProcessProblem(frontend, status) as string)
 }
 
 function findStoppedFrontend(status: SupervisorStatus): ProcessStatus | undefined {
