@@ -6,6 +6,7 @@ import { syncBuiltinESMExports } from 'node:module'
 import { connect, createServer } from 'node:net'
 import { dirname, join } from 'node:path'
 import timers from 'node:timers/promises'
+import { plannedRestartStatus } from '@bazaar/contract'
 import { socketPath } from '@bazaar/data-directory'
 import * as fc from 'fast-check'
 import t, { type Test } from 'tap'
@@ -172,6 +173,8 @@ t.test('a process keeps crashing from its third crash in a row until it has reco
 
     await clock.advance(15_000)
     t.equal(frontend.crashLoop, null, 'recovered')
+    children.at(-1)?.exit(plannedRestartStatus)
+    t.equal(frontend.crashLoop, null, "a planned restart doesn't bring the old crashes back")
     t.strictSame([await crashAfter(0), await crashAfter(5000), await crashAfter(5000)], [null, null, crashLoop])
 
     await frontend.kill(false)
