@@ -62,8 +62,18 @@ t.test('a command names a frontend that stays stopped', async t => {
 
   await t.rejects(wait(withFrontend('down')), { message: /^frontend-1 is down; start it with: / })
   await t.rejects(wait(withFrontend('paused')), { message: /^frontend-1 is paused; resume it with: / })
-  await t.rejects(wait(withFrontend('starting', 'keeps crashing')), { message: /^frontend-1 keeps crashing; / })
   await t.resolves(wait(withFrontend('up', 'keeps crashing')))
+})
+
+t.test('a frontend that has crashed before may be slow to start, unless it crashes again', async t => {
+  const wait = (crashCount: number) => {
+    const answers = [withFrontend('starting', 'keeps crashing (3 times)')]
+    const status = async () => answers.shift() ?? withFrontend('starting', `keeps crashing (${crashCount} times)`)
+    return waitForFrontend({ status }, 1)
+  }
+
+  await t.resolves(wait(3))
+  await t.rejects(wait(4), { message: /^frontend-1 keeps crashing \(4 times\); / })
 })
 
 t.test('commands ask for the frontend before they send it a request', async t => {

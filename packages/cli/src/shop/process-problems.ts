@@ -42,7 +42,8 @@ export async function waitForFrontend(
   restartGapMs = defaultRestartGapMs,
 ): Promise<SupervisorStatus> {
   let status = await cluster.status()
-  if (findStoppedFrontend(status) === undefined) return status
+  const frontendAtFirst = findStoppedFrontend(status)
+  if (frontendAtFirst === undefined) return status
 
   await pollUntil(async () => {
     // While systemd restarts the whole shop, all of its processes are down for a moment.
@@ -52,6 +53,9 @@ export async function waitForFrontend(
 
   const frontend = findStoppedFrontend(status)
   if (frontend === undefined) return status
+
+  // The trouble includes the count of crashes. If that hasn't risen, the frontend may only be slow to start.
+  if (frontend.state === 'starting' && frontend.trouble === frontendAtFirst.trouble) return status
   throw new ClusterError('WRONG_STATE', describeProcessProblem(frontend, status) as string)
 }
 
