@@ -109,10 +109,19 @@ async function requestLocalCodes(status: SupervisorStatus, body: object): Promis
 }
 
 async function requestCodes(requester: Requester, path: string, body: object): Promise<SignInCodes> {
-  // A full disk is reported as `OVERLOADED`, and retries would only delay its message.
-  const isFinal = (error: unknown) => error instanceof BazaarError && error.reason === 'OVERLOADED'
-  const response = await requester.call('POST', path, JSON.stringify(body), { isRepeatable: true, isFinal })
+  const options = { isRepeatable: true, isFinal: isDiskProblem }
+  const response = await requester.call('POST', path, JSON.stringify(body), options).catch((error: Error) => {
+    // A link that was created but never shown is harmless, so the client's warning would only confuse.
+    error.message = error.message.replace(' (the change may have happened, or still may)', '')
+    throw error
+  })
+
   return (response.body as { data: SignInCodes }).data
+}
+
+/** A full disk has the same reason as a busy shop, but retries would only delay its message. */
+function isDiskProblem(error: unknown): boolean {
+  return error instanceof BazaarError && error.reason === 'OVERLOADED' && error.message.includes('disk')
 }
 
 async function withRequester<Result>(
