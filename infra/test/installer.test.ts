@@ -246,7 +246,12 @@ t.test("a shop that doesn't get ready prints each error in the journal once, wit
   const err = { message: 'broken', stack: 'Error: "broken"\n    at main.ts:1:2', code: 'EIO' }
   const logged = JSON.stringify({ level: 60, time: '2027-01-02T03:04:05.678Z', err })
   const replicas = ['order-1', 'order-2', 'order-3', 'order-1', 'order-2'].flatMap(name => crash(name, ...thrown))
-  writeFileSync(join(home, 'journal'), `${[...crash('catalog-1', logged), ...replicas].join('\n')}\n`)
+  const boot = [
+    'Bazaar: order-3 was skipped because of an unmet condition check (ConditionPathIsMountPoint=/d).',
+    'Closed bazaar-frontend-1.socket - Bazaar: the port of frontend-1.',
+    'Listening on bazaar-frontend-1.socket - Bazaar: the port of frontend-1.',
+  ]
+  writeFileSync(join(home, 'journal'), `${[...boot, ...crash('catalog-1', logged), ...replicas].join('\n')}\n`)
 
   const result = bash('PORT=80', 'bazaar() { false; }', `journalctl() { cat ${home}/journal; }`, 'opening')
   t.equal(result.status, 1)
