@@ -6,7 +6,7 @@ const FrontendEnv = Type.Object({
   ...commonEnvSchema,
   /** The number of listening sockets inherited from the parent, starting at descriptor 3. Overrides host and port. */
   BAZAAR_INHERITED_SOCKETS: Type.Integer({ minimum: 0, default: 0 }),
-  /** The same from systemd, for the process with the id `LISTEN_PID`. Its child processes must ignore both. */
+  /** The number of sockets that systemd passes. Children inherit it, so it only counts if `LISTEN_PID` is our id. */
   LISTEN_FDS: Type.Integer({ minimum: 0, default: 0 }),
   LISTEN_PID: Type.Integer({ minimum: 0, default: 0 }),
   /** 1 if the shop sells its own products instead of the samples. */

@@ -44,7 +44,10 @@ Before=bazaar-frontend-1.service
 
 const targetUnit = 'bazaar.target'
 
-/** If the socket can't open the port, the frontend tries it, logs the error, and retries. `Requires` would give up. */
+/**
+ * If the socket can't open the port, the frontend starts anyway, tries the port itself, and logs why that fails.
+ * With `Requires`, it would stay down without a retry.
+ */
 const socketDirectives = `Wants=${frontendSocketUnit}
 PartOf=${frontendSocketUnit}
 `
