@@ -62,6 +62,18 @@ t.test('a backup through a pipe has the whole shop and no plain secret, while re
   t.notMatch(readFileSync(pathOf('shop.copy'), 'latin1'), new RegExp(`whsec_|private-path|${ownerToken}`))
 })
 
+t.test("a backup succeeds even if the shop can't note it, as on a full disk", async t => {
+  const markerPath = join(shop.dataDirectory, localFiles.lastBackup.path)
+  rmSync(markerPath)
+  mkdirSync(markerPath)
+  t.teardown(() => rmSync(markerPath, { recursive: true }))
+
+  assertShape(t, await shop.run('backup', 'unnoted.copy'), {
+    status: 0,
+    stderr: /^bazaar: the shop doesn't know about this backup: .*\n1 order backed up to /,
+  })
+})
+
 t.test('every file in the data directory is in the list of local files', async t => {
   const patterns = Object.values(localFiles).flatMap(({ path }) => [path, `${path}/**`])
   const unlisted = readdirSync(shop.dataDirectory, { recursive: true, withFileTypes: true })
