@@ -206,10 +206,10 @@ t.test("sales shows products, adjustments, and the totals that aren't zero, in a
 
   await run(salesCommand, '--csv', `${data}/sales.csv`)
   t.strictSame(readRows(`${data}/sales.csv`), [
-    "MUG,'=Mug,3,1,24.3,8.1,txcd_99999999",
-    ',Post,,,5,,',
-    ',other extras,,,2,,',
-    ',other refunds and chargebacks,,,,-2.1,',
+    "MUG,'=Mug,3,1,24.3,8.1,txcd_99999999,0",
+    ',Post,,,5,,,',
+    ',other extras,,,2,,,',
+    ',other refunds and chargebacks,,,,-2.1,,',
   ])
 })
 
