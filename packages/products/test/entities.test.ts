@@ -34,6 +34,9 @@ t.test("a product that an older release left encoded isn't added a second time",
   t.strictSame(await getChanges(`Name,Price,Stock\n${name},8,5`), [{ name: 'AC/DC', price: 8, quantity: 5 }])
   t.strictSame(await getChanges(`Name,Price,Stock\n${name},8,5`, { name }), [{ name, price: 8 }])
   t.strictSame(await getChanges(`SKU,Price\n${name},8`, { name: 'LP', sku: name }), [{ name: 'LP', price: 8 }])
+  t.strictSame(await getChanges(`Name,Price,Stock\n${name},8,5`, { name: 'LP', title: name }), [
+    { name: 'LP', price: 8 },
+  ])
   t.strictSame(await getChanges(`SKU,Name,Price,Stock\nLP,${name},9,5`, { name }), [
     { name, title: 'AC/DC', sku: 'LP' },
   ])
