@@ -167,15 +167,17 @@ t.test('an order and its replacements are archived together, or not at all', asy
       key: `key-${number}`,
       ...fields,
     }) as LogEvent
-  const replacement = (number: number, original: number, fields = {}) =>
-    shipped(number, { replaces: { order: original, items: [{ from: original, sku: 'Tux', back: 0 }] }, ...fields })
+  const replacement = (number: number, original: number, fields = {}, back = 1) =>
+    shipped(number, { replaces: { order: original, items: [{ from: original, sku: 'Tux', back }] }, ...fields })
 
   await writeBackup([
     { type: 'product', name: 'Tux', price: 5, quantity: 20, at: 1, key: 'product' },
     ...[shipped(1), replacement(2, 1)],
     ...[shipped(3), replacement(4, 3), replacement(5, 3, { packed: false })],
     ...[shipped(6, { packed: false }), replacement(7, 6)],
-    ...[shipped(8), replacement(9, 8, { at: Date.now() })],
+    // The old item of order 9 isn't back yet.
+    ...[shipped(8), replacement(9, 8, {}, 0)],
+    ...[shipped(10), replacement(11, 10, { at: Date.now() })],
   ])
 
   const chunks = await Array.fromAsync(
@@ -188,7 +190,7 @@ t.test('an order and its replacements are archived together, or not at all', asy
     .map(line => decodeLogLine(line))
   t.strictSame(
     entries.flatMap(entry => (entry.type === 'order' ? entry.number : [])),
-    [3, 4, 5, 6, 7, 8, 9],
+    [3, 4, 5, 6, 7, 8, 9, 10, 11],
   )
 })
 

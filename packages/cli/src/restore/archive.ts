@@ -19,6 +19,7 @@ import {
   startOfDay,
 } from '@bazaar/contract'
 import { getReplacedNumber } from '@bazaar/contract/rules/replacements'
+import { isAwaitingReturn } from '@bazaar/contract/rules/sent-items'
 import { CommandLineError } from '@bazaar/terminal'
 import { copyBodiesWithoutArchivedBuyers, withReplacedBody } from './archived-buyers.ts'
 
@@ -137,7 +138,7 @@ function advanceCutoff(cutoff: Cutoff, entry: LogEntry): Cutoff {
 }
 
 function isOpen(order: OrderLogEvent): boolean {
-  if (order.state === 'held' || isAwaitingShipment(order) || isRefundDue(order)) return true
+  if (order.state === 'held' || isAwaitingShipment(order) || isRefundDue(order) || isAwaitingReturn(order)) return true
   return isPaymentActive({ ...order, key: order.orderKey ?? order.key })
 }
 
