@@ -17,6 +17,7 @@ import { Checkbox } from '../ui/form.tsx'
 import { Notice } from '../ui/layout.tsx'
 import { showToast } from '../ui/toast-state.ts'
 import { BuyerAddress } from './address.tsx'
+import { describeReturnedItem } from './item-states.ts'
 import { cachedOrders, cacheOrders, getCachedOriginal, loadOrder } from './order-cache.ts'
 import { ActionError, closeDialog, type DialogState, OrderDialog, openDialog } from './order-dialog.tsx'
 import { getLineTitle } from './order-helpers.ts'
@@ -186,7 +187,8 @@ type ItemChoiceProps = { row: Row; variants: readonly Variant[]; onChange: (choi
 function ItemChoice({ row, variants, onChange }: ItemChoiceProps) {
   const { line, paidLine } = row.item
   const product = getLineTitle(line)
-  const detail = `${row.units} × ${formatCurrency(paidLine.price)}${row.wasReturned ? ` · ${t('Already returned')}` : ''}`
+  const price = `${row.units} × ${formatCurrency(paidLine.price)}`
+  const detail = row.wasReturned ? `${price} · ${describeReturnedItem(row.item)}` : price
   const getMax = (name: string) => Math.min(row.units, products.value.get(name)?.quantity ?? 0)
   const choose = (name: string, units: number) =>
     onChange({ name, quantity: Math.min(Math.max(0, units), getMax(name)) })
