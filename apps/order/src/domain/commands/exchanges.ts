@@ -7,8 +7,9 @@ import type { Batch, OrderEntry } from './batch.ts'
 export type TracedItem = SentItem<LoggedOrder> & { restocked: number }
 
 /**
- * Lists the items as these entries leave them. If a replacement's return is missing on the original, the orders alone
- * mistake an earlier return for it, and overstate what the customer has. The sequence of the entries tells them apart.
+ * Lists the items as they are after these entries. Say that one M was returned, and later a replacement's L, which the
+ * original doesn't count yet. `listSentItems` sees only the final orders, so it takes the two returns for one, and says
+ * that the customer still has that M. Replaying the entries tells the two apart.
  */
 export function traceItems(entries: readonly OrderEntry[]): TracedItem[] {
   const orders = new Map<number, LoggedOrder>()
@@ -71,7 +72,10 @@ export function limitRestocking(batch: Batch, previous: LoggedOrder, event: Orde
   return { ...event, lines, broken: withheld.map((units, index) => units + (event.broken?.[index] ?? 0)) }
 }
 
-/** How many of a replacement's old units of this SKU can still come back. Version 1.9 may have restocked some early. */
+/**
+ * How many of a replacement's old units of this SKU can still be restocked. If a client returned them on the order that
+ * sent them while they were away, version 1.9 has restocked them already.
+ */
 function countOldUnitsLeft(items: TracedItem[], replacement: LoggedOrder, totals: number[], sku: string): number {
   const changed = replacement.replaces?.items.filter((old, index) => old.sku === sku && (totals[index] ?? 0) > old.back)
   let units = 0

@@ -42,13 +42,16 @@ export function planFollowUps(batch: Batch, { key, change }: ChangeCommand, orde
   return followUps.map((followUp, index) => ({ type: 'change', key: getFollowUpKey(key, index), ...followUp }))
 }
 
-/** It names the same token as the command's key. A client's key has no space, so it can't be the same. */
+/** The key keeps the token's name for the order's history. It has a space, so no client's key can collide with it. */
 function getFollowUpKey(commandKey: string, index: number): string {
   const { by, key } = parseScopedKey(commandKey)
   return toScopedKey(by, `+${index + 1} ${key}`)
 }
 
-/** What a replacement has just taken back is no longer waived on the original, or is returned there too. */
+/**
+ * Makes the refund due for what a replacement has just taken back. Usually, the original records that as a return. If
+ * its own return came first and the refund was waived, `waived` is lowered instead.
+ */
 function planRefundDue(changes: readonly ItemChange[]): FollowUp[] {
   const original = changes[0]?.before.order
   if (original === undefined) return []
