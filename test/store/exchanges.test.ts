@@ -4,21 +4,21 @@ import { getReturnedValue, withoutWaiver } from '@bazaar/contract/rules/exchange
 import { listSentItems } from '@bazaar/contract/rules/sent-items'
 import t, { type Test } from 'tap'
 import { PostgresServer } from '../../packages/lab/src/bench/comparison/postgres-server.ts'
-import { getAvailableActions } from '../../packages/web/src/admin/orders/available-actions.ts'
-import { submitCancellation } from '../../packages/web/src/admin/orders/cancel-order.ts'
-import { submitRefund } from '../../packages/web/src/admin/orders/refund-form.ts'
-import { suggestRefundAmount } from '../../packages/web/src/admin/orders/refund-plan.ts'
+import { getAvailableActions } from '../../packages/web/src/admin/orders/model/available-actions.ts'
+import { submitCancellation } from '../../packages/web/src/admin/orders/model/cancel-order.ts'
+import { submitRefund } from '../../packages/web/src/admin/orders/model/refund-form.ts'
+import { suggestRefundAmount } from '../../packages/web/src/admin/orders/model/refund-plan.ts'
 import {
   getPaidOrderNumber,
   loadReplacements,
   restockOldUnit,
-} from '../../packages/web/src/admin/orders/replacements.ts'
+} from '../../packages/web/src/admin/orders/model/replacements.ts'
 import {
   listReturnRows,
   recordReturn,
   returnReplacedItems,
   toQuantities,
-} from '../../packages/web/src/admin/orders/return-plan.ts'
+} from '../../packages/web/src/admin/orders/model/return-plan.ts'
 import { accessToken } from '../../packages/web/src/shared/storage.ts'
 import { openAdmin } from '../../packages/web/test/fixtures/admin.ts'
 import { postgresSkipReason } from '../support/postgres.ts'

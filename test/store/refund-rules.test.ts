@@ -2,7 +2,7 @@
 import { BazaarError, getOrderETag } from '@bazaar/contract'
 import t from 'tap'
 import { getOrderAlerts } from '../../apps/frontend/src/features/online-store/payments/order-alerts.ts'
-import * as plan from '../../packages/web/src/admin/orders/refund-plan.ts'
+import * as plan from '../../packages/web/src/admin/orders/model/refund-plan.ts'
 import { sum, toCents } from '../support/store/refund-sequences/cents.ts'
 import { createShop, dayMs, type Shop } from '../support/store/refund-sequences/shop.ts'
 import type { StripeAnswer } from '../support/store/refund-sequences/stripe-payment.ts'

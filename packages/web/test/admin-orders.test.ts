@@ -1,11 +1,11 @@
 import { assertShape } from '../../../test/support/assert-shape.ts'
 import './fixtures/browser-globals.ts'
 import t from 'tap'
-import { getAvailableActions } from '../src/admin/orders/available-actions.ts'
-import { cachedOrders, cacheFetchedOrders } from '../src/admin/orders/order-cache.ts'
-import { createQueryMatcher } from '../src/admin/orders/order-query.ts'
-import { getOrderStatus } from '../src/admin/orders/order-status.ts'
-import { describeHistory } from '../src/admin/orders/order-timeline.ts'
+import { getAvailableActions } from '../src/admin/orders/model/available-actions.ts'
+import { cachedOrders, cacheFetchedOrders } from '../src/admin/orders/model/order-cache.ts'
+import { createQueryMatcher } from '../src/admin/orders/model/order-query.ts'
+import { getOrderStatus } from '../src/admin/orders/model/order-status.ts'
+import { describeHistory } from '../src/admin/orders/model/order-timeline.ts'
 import { getAddressChecksum } from '../src/admin/shipping/address-checksum.ts'
 import {
   activeOrderNumber,

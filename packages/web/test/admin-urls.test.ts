@@ -1,6 +1,6 @@
 import './fixtures/browser-globals.ts'
 import t from 'tap'
-import { loadRoutedOrder } from '../src/admin/orders/order-cache.ts'
+import { loadRoutedOrder } from '../src/admin/orders/model/order-cache.ts'
 import { getEditorHref } from '../src/admin/state/product-api.ts'
 import {
   closePanel,

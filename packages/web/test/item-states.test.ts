@@ -1,8 +1,8 @@
 import './fixtures/browser-globals.ts'
 import { listSentItems } from '@bazaar/contract/rules/sent-items'
 import t from 'tap'
-import { describeReturnedItem } from '../src/admin/orders/item-states.ts'
-import { cachedOrders } from '../src/admin/orders/order-cache.ts'
+import { describeReturnedItem } from '../src/admin/orders/model/item-states.ts'
+import { cachedOrders } from '../src/admin/orders/model/order-cache.ts'
 import { openAdmin } from './fixtures/admin.ts'
 import { createOrder, threeMugs } from './fixtures/orders.ts'
 

@@ -1,8 +1,8 @@
 import './fixtures/browser-globals.ts'
 import t from 'tap'
 import { assertShape } from '../../../test/support/assert-shape.ts'
-import { getParcelLines, loadSkusWithoutShipping, needsShipping } from '../src/admin/orders/parcel-contents.ts'
-import { shortages } from '../src/admin/orders/shortages.ts'
+import { getParcelLines, loadSkusWithoutShipping, needsShipping } from '../src/admin/orders/model/parcel-contents.ts'
+import { shortages } from '../src/admin/orders/model/shortages.ts'
 import { archiveIfActive, customListings, loadListings } from '../src/admin/state/listing-state.ts'
 import { getStockCorrections, saveStockCount } from '../src/admin/state/product-api.ts'
 import {

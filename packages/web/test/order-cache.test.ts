@@ -1,6 +1,11 @@
 import './fixtures/browser-globals.ts'
 import t from 'tap'
-import { cachedOrders, cacheFetchedOrders, cacheOrderEvents, ordersToShip } from '../src/admin/orders/order-cache.ts'
+import {
+  cachedOrders,
+  cacheFetchedOrders,
+  cacheOrderEvents,
+  ordersToShip,
+} from '../src/admin/orders/model/order-cache.ts'
 
 t.test("an order keeps its buyer and their language after an event, which doesn't have them", async t => {
   const order = { number: 7, state: 'placed', lines: [] }

@@ -9,9 +9,9 @@ import {
   loadRoutedOrder,
   ordersAwaitingRefund,
   unpaidOrders,
-} from '../src/admin/orders/order-cache.ts'
-import { syncOrders } from '../src/admin/orders/order-sync.ts'
-import { readyPickups } from '../src/admin/orders/pickups.ts'
+} from '../src/admin/orders/model/order-cache.ts'
+import { syncOrders } from '../src/admin/orders/model/order-sync.ts'
+import { readyPickups } from '../src/admin/orders/model/pickups.ts'
 import { openAdmin } from './fixtures/admin.ts'
 import { createFailure, mockApi, mockRoutes } from './fixtures/api.ts'
 import { createOrder, lastPage, stripePayment, toNumbers, yesterday } from './fixtures/orders.ts'

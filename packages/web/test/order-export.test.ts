@@ -1,6 +1,6 @@
 import './fixtures/browser-globals.ts'
 import t, { type Test } from 'tap'
-import { exportOrders } from '../src/admin/orders/order-export.ts'
+import { exportOrders } from '../src/admin/orders/model/order-export.ts'
 import { openAdmin } from './fixtures/admin.ts'
 import { mockApi } from './fixtures/api.ts'
 import { allOrders, createOrder, lastPage, stripePayment } from './fixtures/orders.ts'

@@ -1,6 +1,6 @@
 import './fixtures/browser-globals.ts'
 import t, { type Test } from 'tap'
-import { cachedOrders, cacheFetchedOrders, listedOrderNumbers } from '../src/admin/orders/order-cache.ts'
+import { cachedOrders, cacheFetchedOrders, listedOrderNumbers } from '../src/admin/orders/model/order-cache.ts'
 import {
   isLoadingOrders,
   loadOrders,
@@ -11,8 +11,8 @@ import {
   orderQuery,
   subscribeToOrderList,
   updateOrderQuery,
-} from '../src/admin/orders/order-list.ts'
-import { newestCursor } from '../src/admin/orders/order-query.ts'
+} from '../src/admin/orders/model/order-list.ts'
+import { newestCursor } from '../src/admin/orders/model/order-query.ts'
 import { createEventStream, createFailure, delayResponse, mockApi, mockRoutes } from './fixtures/api.ts'
 import { allOrders, createOrder, lastPage, stripePayment } from './fixtures/orders.ts'
 import { showTab } from './fixtures/timers.ts'

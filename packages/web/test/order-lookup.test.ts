@@ -1,8 +1,13 @@
 import './fixtures/browser-globals.ts'
 import t from 'tap'
-import { cachedOrders, cacheFetchedOrders, loadOrdersToShip, ordersToShip } from '../src/admin/orders/order-cache.ts'
-import { fetchOrders } from '../src/admin/orders/order-lookup.ts'
-import { loadReadyPickups, readyPickups } from '../src/admin/orders/pickups.ts'
+import {
+  cachedOrders,
+  cacheFetchedOrders,
+  loadOrdersToShip,
+  ordersToShip,
+} from '../src/admin/orders/model/order-cache.ts'
+import { fetchOrders } from '../src/admin/orders/model/order-lookup.ts'
+import { loadReadyPickups, readyPickups } from '../src/admin/orders/model/pickups.ts'
 import { openAdmin } from './fixtures/admin.ts'
 import { createFailure, mockApi, mockRoutes } from './fixtures/api.ts'
 import { createOrder, lastPage, toNumbers } from './fixtures/orders.ts'

@@ -1,6 +1,6 @@
 import './fixtures/browser-globals.ts'
 import t from 'tap'
-import { previewMessage, sendMessage } from '../src/admin/orders/messages.ts'
+import { previewMessage, sendMessage } from '../src/admin/orders/model/messages.ts'
 import { createFailure, mockApi } from './fixtures/api.ts'
 import { showTab } from './fixtures/timers.ts'
 

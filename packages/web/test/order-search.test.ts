@@ -2,8 +2,8 @@ import './fixtures/browser-globals.ts'
 import type { OrderWithBuyer } from '@bazaar/contract'
 import t from 'tap'
 import { parcelBuyers, parcelSearches } from '../../../test/support/store/parcel-searches.ts'
-import { createQueryMatcher, fetchOrderPage, newestCursor } from '../src/admin/orders/order-query.ts'
-import { parseOrderSearch } from '../src/admin/orders/order-search.ts'
+import { createQueryMatcher, fetchOrderPage, newestCursor } from '../src/admin/orders/model/order-query.ts'
+import { parseOrderSearch } from '../src/admin/orders/model/order-search.ts'
 import { openAdmin } from './fixtures/admin.ts'
 
 openAdmin()

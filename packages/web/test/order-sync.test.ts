@@ -8,8 +8,8 @@ import {
   ordersAwaitingReturn,
   ordersToShip,
   subscribeToOrders,
-} from '../src/admin/orders/order-cache.ts'
-import { syncOrders } from '../src/admin/orders/order-sync.ts'
+} from '../src/admin/orders/model/order-cache.ts'
+import { syncOrders } from '../src/admin/orders/model/order-sync.ts'
 import { describePast } from '../src/admin/sales/report-loader.ts'
 import { openAdmin } from './fixtures/admin.ts'
 

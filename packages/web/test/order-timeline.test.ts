@@ -1,8 +1,8 @@
 import './fixtures/browser-globals.ts'
 import t from 'tap'
-import { cachedOrders } from '../src/admin/orders/order-cache.ts'
-import { describeHistory } from '../src/admin/orders/order-timeline.ts'
-import { listWithdrawalSentences } from '../src/admin/orders/withdrawal-wording.ts'
+import { cachedOrders } from '../src/admin/orders/model/order-cache.ts'
+import { describeHistory } from '../src/admin/orders/model/order-timeline.ts'
+import { listWithdrawalSentences } from '../src/admin/orders/model/withdrawal-wording.ts'
 import { openAdmin } from './fixtures/admin.ts'
 import { createOrder, stripePayment, threeMugs, yesterday } from './fixtures/orders.ts'
 

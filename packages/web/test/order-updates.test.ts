@@ -7,7 +7,7 @@ import {
   loadOrdersToShip,
   ordersAwaitingRefund,
   ordersToShip,
-} from '../src/admin/orders/order-cache.ts'
+} from '../src/admin/orders/model/order-cache.ts'
 import {
   assertSameStatus,
   assertSameVersion,
@@ -15,8 +15,8 @@ import {
   resolveWithdrawal,
   sendOrderUpdate,
   shipOrder,
-} from '../src/admin/orders/order-updates.ts'
-import { loadReadyPickups, markAsPickedUp, readyPickups } from '../src/admin/orders/pickups.ts'
+} from '../src/admin/orders/model/order-updates.ts'
+import { loadReadyPickups, markAsPickedUp, readyPickups } from '../src/admin/orders/model/pickups.ts'
 import { outboxNotices } from '../src/admin/state/outbox.ts'
 import { shopInfo } from '../src/admin/state/shop-info.ts'
 import { currentToast } from '../src/admin/ui/toast-state.ts'

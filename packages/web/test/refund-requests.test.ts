@@ -1,16 +1,16 @@
 import './fixtures/browser-globals.ts'
 import t from 'tap'
 import { assertShape } from '../../../test/support/assert-shape.ts'
-import { isRestockedByDefault, submitCancellation } from '../src/admin/orders/cancel-order.ts'
-import { cachedOrders, ordersAwaitingRefund } from '../src/admin/orders/order-cache.ts'
+import { isRestockedByDefault, submitCancellation } from '../src/admin/orders/model/cancel-order.ts'
+import { cachedOrders, ordersAwaitingRefund } from '../src/admin/orders/model/order-cache.ts'
 import {
   assertUnchangedInStripe,
   refundOrder,
   releaseRefund,
   syncWithStripe,
   waiveRefund,
-} from '../src/admin/orders/order-updates.ts'
-import { describeRefundEffects, submitRefund } from '../src/admin/orders/refund-form.ts'
+} from '../src/admin/orders/model/order-updates.ts'
+import { describeRefundEffects, submitRefund } from '../src/admin/orders/model/refund-form.ts'
 import { shopInfo } from '../src/admin/state/shop-info.ts'
 import { currentToast, hideToast } from '../src/admin/ui/toast-state.ts'
 import { catchApiError } from '../src/shared/api.ts'

@@ -2,17 +2,17 @@ import './fixtures/browser-globals.ts'
 import type { OrderDetails } from '@bazaar/contract'
 import { sumAmounts } from '@bazaar/contract/rules/money'
 import t from 'tap'
-import { cachedOrders, cacheFetchedOrders, cacheOrders } from '../src/admin/orders/order-cache.ts'
-import { summarizeLines } from '../src/admin/orders/order-helpers.ts'
-import { canRefund, getOrderStatus } from '../src/admin/orders/order-status.ts'
-import { syncWithStripe, waiveRefund } from '../src/admin/orders/order-updates.ts'
+import { cachedOrders, cacheFetchedOrders, cacheOrders } from '../src/admin/orders/model/order-cache.ts'
+import { summarizeLines } from '../src/admin/orders/model/order-helpers.ts'
+import { canRefund, getOrderStatus } from '../src/admin/orders/model/order-status.ts'
+import { syncWithStripe, waiveRefund } from '../src/admin/orders/model/order-updates.ts'
 import {
   describeRefundEffects,
   explainNoRefund,
   parseRefundAmount,
   recordFailedRefundAsPaid,
   submitRefund,
-} from '../src/admin/orders/refund-form.ts'
+} from '../src/admin/orders/model/refund-form.ts'
 import {
   chooseItems,
   createRefundChange,
@@ -32,7 +32,7 @@ import {
   toggleShipping,
   typeAmount,
   withReturns,
-} from '../src/admin/orders/refund-plan.ts'
+} from '../src/admin/orders/model/refund-plan.ts'
 import { canShip } from '../src/admin/shipping/ship-orders.ts'
 import { shipWithUndo } from '../src/admin/shipping/shipments.ts'
 import { readTrackingUpload } from '../src/admin/shipping/tracking-import.ts'

@@ -1,8 +1,8 @@
 import './fixtures/browser-globals.ts'
 import t from 'tap'
 import { assertShape } from '../../../test/support/assert-shape.ts'
-import { cachedOrders, cacheOrders } from '../src/admin/orders/order-cache.ts'
-import { sendOrderUpdate, shipOrder } from '../src/admin/orders/order-updates.ts'
+import { cachedOrders, cacheOrders } from '../src/admin/orders/model/order-cache.ts'
+import { sendOrderUpdate, shipOrder } from '../src/admin/orders/model/order-updates.ts'
 import {
   addToCart,
   buyAsGuest,

@@ -1,8 +1,8 @@
 import './fixtures/browser-globals.ts'
 import t from 'tap'
-import { cacheOrders } from '../src/admin/orders/order-cache.ts'
-import { describePickupWait } from '../src/admin/orders/pickups.ts'
-import { willCustomerSeeTracking } from '../src/admin/orders/tracking-visibility.ts'
+import { cacheOrders } from '../src/admin/orders/model/order-cache.ts'
+import { describePickupWait } from '../src/admin/orders/model/pickups.ts'
+import { willCustomerSeeTracking } from '../src/admin/orders/model/tracking-visibility.ts'
 import { acceptScannedLabel } from '../src/admin/shipping/tracking-drafts.ts'
 import { openAdmin } from './fixtures/admin.ts'
 

@@ -5,8 +5,8 @@ import {
   describeRefundEffects,
   parseRefundAmount,
   submitRefund,
-} from '../../../../packages/web/src/admin/orders/refund-form.ts'
-import * as plan from '../../../../packages/web/src/admin/orders/refund-plan.ts'
+} from '../../../../packages/web/src/admin/orders/model/refund-form.ts'
+import * as plan from '../../../../packages/web/src/admin/orders/model/refund-plan.ts'
 import type { Books, Units } from './books.ts'
 import { toCents } from './cents.ts'
 import type { Step } from './step.ts'

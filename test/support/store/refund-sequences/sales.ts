@@ -1,8 +1,8 @@
 /** The ways in which an order comes to be paid. Each opens the books for it. */
 import assert from 'node:assert/strict'
 import { logFormats } from '@bazaar/contract'
-import { submitCancellation } from '../../../../packages/web/src/admin/orders/cancel-order.ts'
-import { updateOrderIfUnchanged } from '../../../../packages/web/src/admin/orders/order-updates.ts'
+import { submitCancellation } from '../../../../packages/web/src/admin/orders/model/cancel-order.ts'
+import { updateOrderIfUnchanged } from '../../../../packages/web/src/admin/orders/model/order-updates.ts'
 import {
   createPayLaterOrder,
   emptyCart,

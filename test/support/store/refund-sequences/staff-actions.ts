@@ -1,17 +1,20 @@
 /** Everything in Orders and the Register that moves a paid order's money, or changes what is due. */
 import assert from 'node:assert/strict'
-import { getAvailableActions } from '../../../../packages/web/src/admin/orders/available-actions.ts'
-import { submitCancellation } from '../../../../packages/web/src/admin/orders/cancel-order.ts'
-import { listProblems, type OrderProblem } from '../../../../packages/web/src/admin/orders/order-status.ts'
+import { getAvailableActions } from '../../../../packages/web/src/admin/orders/model/available-actions.ts'
+import { submitCancellation } from '../../../../packages/web/src/admin/orders/model/cancel-order.ts'
+import { listProblems, type OrderProblem } from '../../../../packages/web/src/admin/orders/model/order-status.ts'
 import {
   releaseRefund,
   resolveWithdrawal,
   shipOrder,
   updateOrderIfUnchanged,
   waiveRefund,
-} from '../../../../packages/web/src/admin/orders/order-updates.ts'
-import { recordFailedRefundAsPaid, submitRefund } from '../../../../packages/web/src/admin/orders/refund-form.ts'
-import { createReturnChange, getDueAfterCancellation } from '../../../../packages/web/src/admin/orders/refund-plan.ts'
+} from '../../../../packages/web/src/admin/orders/model/order-updates.ts'
+import { recordFailedRefundAsPaid, submitRefund } from '../../../../packages/web/src/admin/orders/model/refund-form.ts'
+import {
+  createReturnChange,
+  getDueAfterCancellation,
+} from '../../../../packages/web/src/admin/orders/model/refund-plan.ts'
 import { registerError, registerMessage } from '../../../../packages/web/src/admin/register/cart.ts'
 import { currentToast } from '../../../../packages/web/src/admin/ui/toast-state.ts'
 import { catchApiError } from '../../../../packages/web/src/shared/api.ts'

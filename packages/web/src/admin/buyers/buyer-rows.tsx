@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact'
 import { t } from '../../shared/i18n.ts'
-import { ReplacementBadge, StatusBadge, TestBadge } from '../orders/order-labels.tsx'
+import { ReplacementBadge, StatusBadge, TestBadge } from '../orders/components/order-labels.tsx'
 import { formatInteger } from '../state/format.ts'
 import { type BuyerRow, countUnits, type VariantUnits } from './guests.ts'
 import { OrderRow, OrderSection } from './order-rows.tsx'

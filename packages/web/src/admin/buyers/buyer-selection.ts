@@ -1,7 +1,7 @@
 /** The seller's choices among a product's buyers. The tab keeps them until the seller signs out. */
 import { onSignOut, persistedSignal } from '../../shared/storage.ts'
-import { isRefundUnderway } from '../orders/order-status.ts'
-import { getOwedAmount, selectAllItems } from '../orders/refund-plan.ts'
+import { isRefundUnderway } from '../orders/model/order-status.ts'
+import { getOwedAmount, selectAllItems } from '../orders/model/refund-plan.ts'
 import type { ProductGroup } from '../products/store-order.ts'
 import { toggleInSet } from '../ui/selection.ts'
 import { listVariants, type Variant } from './guests.ts'

@@ -7,7 +7,7 @@ import {
   isPartlyWithdrawn,
 } from '@bazaar/contract/rules/order-status'
 import { language, t } from '../../shared/i18n.ts'
-import { getCustomerName, getUnreturnedLines, isRefundedWithoutReturn } from '../orders/order-helpers.ts'
+import { getCustomerName, getUnreturnedLines, isRefundedWithoutReturn } from '../orders/model/order-helpers.ts'
 import type { ProductGroup } from '../products/store-order.ts'
 import { createSearchMatcher } from '../ui/search-matcher.ts'
 import type { ProductOrder } from './product-orders.ts'

@@ -2,8 +2,8 @@
 import type { OrderWithBuyer } from '@bazaar/contract'
 import { t } from '../../shared/i18n.ts'
 import type { Slots } from '../../shared/ui/components.tsx'
-import { getCustomerName } from '../orders/order-helpers.ts'
-import { describeUnknownCustomer } from '../orders/order-labels.tsx'
+import { describeUnknownCustomer } from '../orders/components/order-labels.tsx'
+import { getCustomerName } from '../orders/model/order-helpers.ts'
 import { getNotes } from '../shipping/ship-orders.ts'
 import { buildHref } from '../state/router.ts'
 

@@ -8,9 +8,9 @@ import {
   sumRefundsByPurpose,
 } from '@bazaar/contract/rules/money'
 import { getHoldReason, hasOpenWithdrawal } from '@bazaar/contract/rules/order-status'
-import { isOnlineOrder, isPaidThroughStripe, isRegisterOrder, isReplacement } from '../orders/order-helpers.ts'
-import { isRefundUnderway } from '../orders/order-status.ts'
-import { hasParcel, needsShipping } from '../orders/parcel-contents.ts'
+import { isOnlineOrder, isPaidThroughStripe, isRegisterOrder, isReplacement } from '../orders/model/order-helpers.ts'
+import { isRefundUnderway } from '../orders/model/order-status.ts'
+import { hasParcel, needsShipping } from '../orders/model/parcel-contents.ts'
 import {
   getFailedRefundAmount,
   getOutstandingRefund,
@@ -20,7 +20,7 @@ import {
   type Quantities,
   selectAllItems,
   withReturns,
-} from '../orders/refund-plan.ts'
+} from '../orders/model/refund-plan.ts'
 import { isTestMode } from '../state/store-info.ts'
 
 /** Why staff have to decide on an order themselves. */

@@ -1,5 +1,5 @@
 import { t } from '../../shared/i18n.ts'
-import { describeRefundFailure } from '../orders/stripe-reasons.ts'
+import { describeRefundFailure } from '../orders/model/stripe-reasons.ts'
 import { formatCurrency } from '../state/format.ts'
 import { OrderRow, OrderSection } from './order-rows.tsx'
 import { type ProductOrder, putNotesFirst } from './product-orders.ts'

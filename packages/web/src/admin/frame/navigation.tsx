@@ -1,7 +1,7 @@
 import { computed } from '@preact/signals'
 import { useEffect } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
-import { syncOrders } from '../orders/order-sync.ts'
+import { syncOrders } from '../orders/model/order-sync.ts'
 import { parcelOrders } from '../shipping/ship-orders.ts'
 import { formatInteger } from '../state/format.ts'
 import { buildHref } from '../state/router.ts'

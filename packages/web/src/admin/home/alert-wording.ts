@@ -1,7 +1,7 @@
 import type { Alert, AlertKind } from '@bazaar/contract'
 import { dayMs, serverNow } from '../../shared/clock.ts'
 import { dateLocale, t } from '../../shared/i18n.ts'
-import { describeRefundFailure } from '../orders/stripe-reasons.ts'
+import { describeRefundFailure } from '../orders/model/stripe-reasons.ts'
 import { formatCurrency, toShopDate } from '../state/format.ts'
 import { buildHref } from '../state/router.ts'
 import { isOwner } from '../state/shop-info.ts'

@@ -1,7 +1,7 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { catchApiError } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
-import { fetchOrders } from '../orders/order-lookup.ts'
+import { fetchOrders } from '../orders/model/order-lookup.ts'
 import { Button } from '../ui/button.tsx'
 import { Icon } from '../ui/icon.tsx'
 import type { AttentionItem } from './attention-items.ts'

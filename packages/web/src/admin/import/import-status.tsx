@@ -1,7 +1,7 @@
 import type { ImageFailure } from '@bazaar/products/apply'
 import { t } from '../../shared/i18n.ts'
 import { useShowMore } from '../../shared/ui/components.tsx'
-import { ShortageNotices } from '../orders/shortage-notices.tsx'
+import { ShortageNotices } from '../orders/components/shortage-notices.tsx'
 import { capitalize, formatInteger } from '../state/format.ts'
 import { buildHref } from '../state/router.ts'
 import { isOwner, shopInfo, userCan } from '../state/shop-info.ts'

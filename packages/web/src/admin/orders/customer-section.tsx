@@ -10,9 +10,10 @@ import { Button } from '../ui/button.tsx'
 import { getErrorMessages } from '../ui/error-messages.ts'
 import { Field } from '../ui/fields.tsx'
 import { showToast } from '../ui/toast-state.ts'
-import { BuyerAddress } from './address.tsx'
-import { loadOrder } from './order-cache.ts'
-import { ActionError, openDialog } from './order-dialog.tsx'
+import { BuyerAddress } from './components/address.tsx'
+import { ActionError, openDialog } from './components/order-dialog.tsx'
+import { describeUnknownCustomer } from './components/order-labels.tsx'
+import { loadOrder } from './model/order-cache.ts'
 import {
   getCustomerNumber,
   getOrderedTitle,
@@ -21,10 +22,9 @@ import {
   isOnlineOrder,
   parsePackerName,
   paymentMethodLabels,
-} from './order-helpers.ts'
-import { describeUnknownCustomer } from './order-labels.tsx'
-import { storeDataFields } from './order-timeline.ts'
-import { formatOrderTime } from './order-times.ts'
+} from './model/order-helpers.ts'
+import { storeDataFields } from './model/order-timeline.ts'
+import { formatOrderTime } from './model/order-times.ts'
 
 /** How long after the last keystroke a note is saved. */
 const noteSaveDelayMs = 1000

@@ -5,9 +5,9 @@ import { buildHref } from '../state/router.ts'
 import { SearchField } from '../ui/fields.tsx'
 import { Tabs } from '../ui/layout.tsx'
 import { openAndFocusPanel } from '../ui/split-view.tsx'
-import { listedOrderNumbers, ordersAwaitingRefund, ordersAwaitingReturn } from './order-cache.ts'
-import { orderCounts, orderQuery, updateOrderQuery } from './order-list.ts'
-import { getAlertedOrderNumbers, type OrderListFilter, type OrderTab } from './order-query.ts'
+import { listedOrderNumbers, ordersAwaitingRefund, ordersAwaitingReturn } from './model/order-cache.ts'
+import { orderCounts, orderQuery, updateOrderQuery } from './model/order-list.ts'
+import { getAlertedOrderNumbers, type OrderListFilter, type OrderTab } from './model/order-query.ts'
 
 const tabLabels: Record<OrderTab, string> = {
   all: t('All'),

@@ -13,25 +13,25 @@ import { buildHref } from '../state/router.ts'
 import { isOwner } from '../state/shop-info.ts'
 import { Button, ButtonLink } from '../ui/button.tsx'
 import { Notice } from '../ui/layout.tsx'
+import { MissingItemsNotice } from './components/missing-items-notice.tsx'
+import { openDialog } from './components/order-dialog.tsx'
 import { buildMailtoHref } from './customer-section.tsx'
-import { getExchangedStates } from './item-states.ts'
-import { MissingItemsNotice } from './missing-items-notice.tsx'
-import type { OrderControls } from './order-controls.ts'
-import { openDialog } from './order-dialog.tsx'
-import { isOnlineOrder } from './order-helpers.ts'
-import { isRefundUnderway, listProblems, type OrderProblem } from './order-status.ts'
-import { formatDay, formatOrderTime, formatTimeLeft } from './order-times.ts'
-import { assertUnchangedInStripe, releaseRefund, resolveWithdrawal, waiveRefund } from './order-updates.ts'
-import { hasParcel } from './parcel-contents.ts'
+import { getExchangedStates } from './model/item-states.ts'
+import type { OrderControls } from './model/order-controls.ts'
+import { isOnlineOrder } from './model/order-helpers.ts'
+import { isRefundUnderway, listProblems, type OrderProblem } from './model/order-status.ts'
+import { formatDay, formatOrderTime, formatTimeLeft } from './model/order-times.ts'
+import { assertUnchangedInStripe, releaseRefund, resolveWithdrawal, waiveRefund } from './model/order-updates.ts'
+import { hasParcel } from './model/parcel-contents.ts'
 import {
   getDefaultSelection,
   getFailedRefundAmount,
   getOutstandingRefund,
   isUnshipped,
   suggestRefundAmount,
-} from './refund-plan.ts'
-import { describeDispute, describeRefundFailure, isCardClosed } from './stripe-reasons.ts'
-import { listWithdrawalSentences } from './withdrawal-wording.ts'
+} from './model/refund-plan.ts'
+import { describeDispute, describeRefundFailure, isCardClosed } from './model/stripe-reasons.ts'
+import { listWithdrawalSentences } from './model/withdrawal-wording.ts'
 
 type NoticeProps = { order: OrderWithBuyer; controls: OrderControls; emails: readonly OrderEmail[] }
 

@@ -7,24 +7,30 @@ import { useAction } from '../../shared/ui/hooks.ts'
 import { route } from '../state/router.ts'
 import { Button } from '../ui/button.tsx'
 import { DetailPanel } from '../ui/split-view.tsx'
-import { CustomerDialog, EraseDialog } from './customer-dialogs.tsx'
+import {
+  ActionError,
+  type DialogName,
+  type DialogState,
+  openDialog,
+  useDialogState,
+} from './components/order-dialog.tsx'
+import { OrderLineItems } from './components/order-items.tsx'
+import { StatusBadge, TestBadge } from './components/order-labels.tsx'
+import { ReplacementLinks, useReplacements } from './components/replacement-links.tsx'
+import { TimelineSection, useHistory, useOrderEmails } from './components/timeline-section.tsx'
 import { CustomerSection } from './customer-section.tsx'
-import { CancelDialog, ReservationDialog, TrackingDialog } from './fulfillment-dialogs.tsx'
-import { LinksDialog } from './links-dialog.tsx'
-import { OrderMessageDialog } from './message-composer.tsx'
+import { CustomerDialog, EraseDialog } from './dialogs/customer-dialogs.tsx'
+import { CancelDialog, ReservationDialog, TrackingDialog } from './dialogs/fulfillment-dialogs.tsx'
+import { LinksDialog } from './dialogs/links-dialog.tsx'
+import { OrderMessageDialog } from './dialogs/message-composer.tsx'
+import { PaidDialog } from './dialogs/paid-dialog.tsx'
+import { RefundDialog, RepaidDialog, ReturnDialog } from './dialogs/refund-dialog.tsx'
+import { ReplacementDialog } from './dialogs/replacement-dialog.tsx'
+import { cachedOrders, loadRoutedOrder } from './model/order-cache.ts'
+import { useOrderControls } from './model/order-controls.ts'
+import { countRemovedUnits } from './model/order-timeline.ts'
 import { OrderActions } from './order-actions.tsx'
-import { cachedOrders, loadRoutedOrder } from './order-cache.ts'
-import { useOrderControls } from './order-controls.ts'
-import { ActionError, type DialogName, type DialogState, openDialog, useDialogState } from './order-dialog.tsx'
-import { OrderLineItems } from './order-items.tsx'
-import { StatusBadge, TestBadge } from './order-labels.tsx'
 import { OrderNotices } from './order-notices.tsx'
-import { countRemovedUnits } from './order-timeline.ts'
-import { PaidDialog } from './paid-dialog.tsx'
-import { RefundDialog, RepaidDialog, ReturnDialog } from './refund-dialog.tsx'
-import { ReplacementDialog } from './replacement-dialog.tsx'
-import { ReplacementLinks, useReplacements } from './replacement-links.tsx'
-import { TimelineSection, useHistory, useOrderEmails } from './timeline-section.tsx'
 
 const dialogs: Record<DialogName, ComponentType<{ state: DialogState }>> = {
   refund: RefundDialog,

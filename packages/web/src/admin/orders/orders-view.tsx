@@ -8,12 +8,11 @@ import { Button, ButtonLink } from '../ui/button.tsx'
 import { ErrorAlert } from '../ui/form.tsx'
 import { Badge, EmptyState, PageHeader } from '../ui/layout.tsx'
 import { handleRowClick, SplitView } from '../ui/split-view.tsx'
-import { getExchangedStates } from './item-states.ts'
-import { cachedOrders, listedOrderNumbers } from './order-cache.ts'
-import { exportOrders } from './order-export.ts'
-import { OrderFilters, OrderTabs } from './order-filters.tsx'
-import { getCustomerName, summarizeLines } from './order-helpers.ts'
-import { describeUnknownCustomer, ReplacementBadge, StatusBadge, TestBadge } from './order-labels.tsx'
+import { describeUnknownCustomer, ReplacementBadge, StatusBadge, TestBadge } from './components/order-labels.tsx'
+import { getExchangedStates } from './model/item-states.ts'
+import { cachedOrders, listedOrderNumbers } from './model/order-cache.ts'
+import { exportOrders } from './model/order-export.ts'
+import { getCustomerName, summarizeLines } from './model/order-helpers.ts'
 import {
   isLoadingOrders,
   loadOrders,
@@ -24,11 +23,12 @@ import {
   orderQuery,
   subscribeToOrderList,
   updateOrderQuery,
-} from './order-list.ts'
+} from './model/order-list.ts'
+import { isOrderTab } from './model/order-query.ts'
+import { isPartlyRefunded } from './model/order-status.ts'
+import { formatOrderTime } from './model/order-times.ts'
+import { OrderFilters, OrderTabs } from './order-filters.tsx'
 import { OrderPanel } from './order-panel.tsx'
-import { isOrderTab } from './order-query.ts'
-import { isPartlyRefunded } from './order-status.ts'
-import { formatOrderTime } from './order-times.ts'
 
 export function OrdersView() {
   const { itemId } = route.value

@@ -1,7 +1,7 @@
 import type { Product } from '@bazaar/contract'
 import { useEffect, useState } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
-import { fetchReservedSkus } from '../orders/open-orders.ts'
+import { fetchReservedSkus } from '../orders/model/open-orders.ts'
 import { reloadOnChange } from '../state/changes.ts'
 import { userCan } from '../state/shop-info.ts'
 

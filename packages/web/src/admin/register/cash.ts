@@ -1,7 +1,7 @@
 import type { Payment } from '@bazaar/contract'
 import { isCharge } from '@bazaar/contract/rules/order-status'
 import { t } from '../../shared/i18n.ts'
-import { paymentMethodLabels } from '../orders/order-helpers.ts'
+import { paymentMethodLabels } from '../orders/model/order-helpers.ts'
 import { sumPayments } from '../sales/sales-report.ts'
 import { formatCurrency } from '../state/format.ts'
 import { isParseError, parsePriceInput } from '../ui/number-input.ts'

@@ -1,6 +1,6 @@
 import type { Payment } from '@bazaar/contract'
 import { t } from '../../shared/i18n.ts'
-import { paymentMethodLabels } from '../orders/order-helpers.ts'
+import { paymentMethodLabels } from '../orders/model/order-helpers.ts'
 import { sumPayments } from '../sales/sales-report.ts'
 import { useSalesReport } from '../sales/use-sales-report.ts'
 import { formatCurrency, formatShortDate, toShopDate } from '../state/format.ts'

@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
-import { fetchOpenOrders } from '../orders/open-orders.ts'
+import { fetchOpenOrders } from '../orders/model/open-orders.ts'
 import { reloadOnChange } from '../state/changes.ts'
 import { buildHref } from '../state/router.ts'
 

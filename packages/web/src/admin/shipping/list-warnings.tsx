@@ -1,7 +1,7 @@
 import type { ComponentChildren } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
-import { ShortageNotices } from '../orders/shortage-notices.tsx'
+import { ShortageNotices } from '../orders/components/shortage-notices.tsx'
 import { Button } from '../ui/button.tsx'
 import { SkippedOrdersNotice } from './notices.tsx'
 import { OutdatedLabelsNotice } from './outdated-labels.tsx'

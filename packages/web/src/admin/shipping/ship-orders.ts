@@ -4,9 +4,9 @@ import { getHoldReason, type HoldReason, hasItemsToShip, isAbandonedCart } from 
 import { isForPickup } from '@bazaar/products'
 import { computed } from '@preact/signals'
 import { t } from '../../shared/i18n.ts'
-import { getCachedOriginal, ordersToShip, unpaidOrders } from '../orders/order-cache.ts'
-import { formatAdjustmentTitles, isReplacement } from '../orders/order-helpers.ts'
-import { hasParcel } from '../orders/parcel-contents.ts'
+import { getCachedOriginal, ordersToShip, unpaidOrders } from '../orders/model/order-cache.ts'
+import { formatAdjustmentTitles, isReplacement } from '../orders/model/order-helpers.ts'
+import { hasParcel } from '../orders/model/parcel-contents.ts'
 import { shopInfo } from '../state/shop-info.ts'
 
 /** The most orders that are listed, printed, or marked at once. More rows than this make the page sluggish. */

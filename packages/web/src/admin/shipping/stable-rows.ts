@@ -1,6 +1,6 @@
 import type { OrderWithBuyer } from '@bazaar/contract'
 import { useRef } from 'preact/hooks'
-import { cachedOrders } from '../orders/order-cache.ts'
+import { cachedOrders } from '../orders/model/order-cache.ts'
 import { canShip, maxBatchOrders } from './ship-orders.ts'
 import { locallyShippedNumbers } from './shipments.ts'
 

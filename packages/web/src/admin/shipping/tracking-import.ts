@@ -4,7 +4,7 @@ import type { OrderWithBuyer } from '@bazaar/contract'
 import { chooseOrder, getOriginalNumber } from '@bazaar/contract/log/original-numbers'
 import { parseTrackingFile, planTracking, type TrackingFile } from '@bazaar/products'
 import { apiGet } from '../../shared/api.ts'
-import { cachedOrders, loadOrdersToShip } from '../orders/order-cache.ts'
+import { cachedOrders, loadOrdersToShip } from '../orders/model/order-cache.ts'
 import type { Shipment } from './shipments.ts'
 
 /** How many orders one request looks up. A carrier's file often lists hundreds that shipped long ago. */

@@ -1,7 +1,7 @@
 import { maxOrdersPerPage } from '@bazaar/contract/api/limits'
 import { signal } from '@preact/signals'
 import { apiGetAll, catchApiError, delay, generateIdempotencyKey, requestWithRetry } from '../../../shared/api.ts'
-import { loadTestKeyPrefix } from '../../orders/order-helpers.ts'
+import { loadTestKeyPrefix } from '../../orders/model/order-helpers.ts'
 import { products } from '../../state/product-state.ts'
 
 /** How many clients buy at once. A browser allows six connections per host, and the admin needs some of them. */

@@ -1,0 +1,93 @@
+/** An exchange or its refund takes several requests. These notices say what is left to do. */
+
+import type { OrderDetails } from '@bazaar/contract'
+import { getReturnedValue } from '@bazaar/contract/rules/exchange-refunds'
+import { sumAmounts } from '@bazaar/contract/rules/money'
+import { t } from '../../../shared/i18n.ts'
+import { formatCurrency } from '../../state/format.ts'
+import { hasPendingRequest } from '../../state/outbox.ts'
+import { getProductTitle } from '../../state/product-state.ts'
+import { Button } from '../../ui/button.tsx'
+import { Notice } from '../../ui/layout.tsx'
+import type { OrderControls } from '../model/order-controls.ts'
+import { getLineTitle } from '../model/order-helpers.ts'
+import { waiveRefund } from '../model/order-updates.ts'
+import { getOutstandingRefund } from '../model/refund-plan.ts'
+import { type Item, isRoundingError, recordOldUnit } from '../model/replacements.ts'
+import { recordReturn } from '../model/return-plan.ts'
+
+type Action = [label: string, run: () => Promise<unknown>]
+type Step = { text: string; actions?: Action[]; isNeutral?: boolean }
+type Props = { order: OrderDetails; items: readonly Item[]; controls: OrderControls }
+
+export function ExchangeSteps({ order, items, controls }: Props) {
+  const isBusy = controls.isBusy || hasPendingRequest('/orders')
+  const steps = [...items.flatMap(item => listItemSteps(order, item)), ...listMoneySteps(order, items)]
+
+  // A slow double click would restock two units. With its text in the key, the notice is replaced after the first,
+  // and the admin ignores a second click that lands on a new element.
+  return steps.map(({ text, actions = [], isNeutral }, index) => (
+    <Notice key={`${index} ${text}`} isNeutral={isNeutral}>
+      <p>{text}</p>
+      {actions.map(([label, run]) => (
+        <Button key={label} class="exchange-step" disabled={isBusy} onClick={() => controls.run(run)} label={label} />
+      ))}
+    </Notice>
+  ))
+}
+
+function listItemSteps(shown: OrderDetails, item: Item): Step[] {
+  const { order, line, paidLine, kept, old, away, unrecorded } = item
+  const product = getLineTitle(line)
+  const steps: Step[] = []
+  if (kept < 0)
+    steps.push({
+      text: t('{product} was both replaced and returned. Check whether the customer should keep its replacement.', {
+        product,
+      }),
+    })
+
+  if (old && away > 0 && (!shown.replaces || shown.number === order.number)) {
+    const text = t('Replaced, and not back in stock: {units} × {product}', {
+      units: away,
+      product: getProductTitle(old.sku),
+    })
+    const actions: Action[] = [
+      [t('Old item is back'), () => recordOldUnit(item)],
+      [t('Write off'), () => recordOldUnit(item, { restock: false })],
+    ]
+    steps.push({ text, actions, isNeutral: true })
+  }
+
+  if (unrecorded > 0 && shown.lines.includes(paidLine)) {
+    const text = order.packed
+      ? t('{product} is back, but this order doesn’t show its refund as due yet.', { product })
+      : t('{product} wasn’t sent, but this order doesn’t show its refund as due yet.', { product })
+    steps.push({
+      text,
+      actions: [[t('Record return'), () => recordReturn(shown, new Map([[paidLine.name, unrecorded]]), false)]],
+    })
+  }
+  return steps
+}
+
+/** If the return came first, the order should waive the value of the replacements that the customer keeps. */
+function listMoneySteps(order: OrderDetails, items: readonly Item[]): Step[] {
+  const waived = items.filter(({ isRefundWaived, paidLine }) => isRefundWaived && order.lines.includes(paidLine))
+  if (waived.length === 0 || order.state !== 'placed') return []
+
+  const keptValue = getReturnedValue(
+    order,
+    waived.map(item => ({ item, units: item.kept })),
+  )
+  const unwaived = sumAmounts([keptValue, -(order.waived ?? 0)])
+  if (isRoundingError(unwaived)) return []
+  if (unwaived < 0 && waived.some(({ returned }) => returned > 0)) {
+    return [{ text: t('A replacement is back. If you owe the customer for it, click Mark as not settled.') }]
+  }
+
+  const amount = Math.min(unwaived, getOutstandingRefund(order))
+  const text = t('A returned item was replaced, but its refund still shows as due.')
+  const label = t('Mark {amount} as settled', { amount: formatCurrency(amount) })
+  return amount > 0 ? [{ text, actions: [[label, () => waiveRefund(order, amount)]] }] : []
+}

@@ -1,0 +1,36 @@
+/** The small parts that the order list and the order panel share. */
+import type { OrderWithBuyer } from '@bazaar/contract'
+import { listUnits } from '@bazaar/contract/rules/item-states'
+import { isVoidPracticeSale } from '@bazaar/contract/rules/order-status'
+import { t } from '../../../shared/i18n.ts'
+import { Badge } from '../../ui/layout.tsx'
+import { getExchangedStates } from '../model/item-states.ts'
+import { isLoadTestOrder, isOnlineOrder, isRegisterOrder, isReplacement } from '../model/order-helpers.ts'
+import { getOrderStatus } from '../model/order-status.ts'
+
+export function StatusBadge({ order }: { order: OrderWithBuyer }) {
+  const { id, label, isProblem } = getOrderStatus(order)
+
+  // If a waiting replacement is refunded, the order counts a return, although the old item may never come back.
+  const states = id === 'returned' ? getExchangedStates(order) : null
+  if (states && listUnits(states, 'returned', 'exchanged').length === 0) return <Badge>{t('Canceled')}</Badge>
+
+  const openTone = ['unfulfilled', 'toPrepare', 'unpaid'].includes(id) ? 'todo' : undefined
+  return <Badge tone={isProblem ? 'warn' : openTone}>{label}</Badge>
+}
+
+export function TestBadge({ order }: { order: OrderWithBuyer }) {
+  const isVoid = order.payment?.isVoid || isVoidPracticeSale(order)
+  if (!isVoid && !order.payment?.isTest) return null
+  return <Badge tone="test">{isVoid ? t('Voided test') : t('Test')}</Badge>
+}
+
+export const ReplacementBadge = ({ order }: { order: OrderWithBuyer }) =>
+  isReplacement(order) && <Badge>{t('Replacement')}</Badge>
+
+export function describeUnknownCustomer(order: OrderWithBuyer): string {
+  if (order.isErased) return t('Personal data erased')
+  if (isLoadTestOrder(order)) return t('Load test')
+  if (isOnlineOrder(order)) return t('Online customer')
+  return isRegisterOrder(order) ? t('Walk-in customer') : t('No customer')
+}

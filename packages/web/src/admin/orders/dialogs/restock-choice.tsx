@@ -1,0 +1,90 @@
+/** Whether a dialog restocks an order's items. By default, it doesn't for an item that may not exist. */
+import type { OrderDetails } from '@bazaar/contract'
+import { useState } from 'preact/hooks'
+import { t } from '../../../shared/i18n.ts'
+import { useAsyncData } from '../../../shared/ui/hooks.ts'
+import { Checkbox } from '../../ui/form.tsx'
+import { Notice } from '../../ui/layout.tsx'
+import { CountButton } from '../components/count-dialog.tsx'
+import type { Replacements } from '../components/replacement-links.tsx'
+import { isReplacement } from '../model/order-helpers.ts'
+import type { ReturnChoice, ReturnRow } from '../model/return-plan.ts'
+import { describeUncounted, fetchShortCounts, listCountsToCheck, listUncounted } from '../model/uncounted-products.ts'
+
+interface RestockChoice extends ReturnChoice {
+  readonly toggle: () => void
+  /** The dialog must not be submitted until the counts and the replacements have been checked. */
+  readonly isChecking: boolean
+  readonly warning: string | null
+  readonly uncounted: readonly string[]
+}
+
+/** `picked` has the items that come back. If there are none, the choice is about the whole order. */
+export function useRestockChoice(
+  order: OrderDetails,
+  replacements: Replacements,
+  picked: readonly ReturnRow[],
+  isOnByDefault = true,
+): RestockChoice {
+  const [chosen, setChosen] = useState<boolean | null>(null)
+  const counts = useShortCounts(order)
+
+  const uncounted = listUncounted(order, counts.names)
+  const isPicked = (name: string) => picked.length === 0 || picked.some(({ item }) => item.line.name === name)
+  const warning =
+    describeUncounted(order, uncounted.filter(isPicked)) ??
+    (counts.hasFailed ? t('Couldn’t check the last count of these items.') : null) ??
+    describeReplaced(order, replacements, picked)
+  const restock = chosen ?? (isOnByDefault && warning === null)
+  const isChecking = counts.isLoading || replacements.isLoading
+  const toggle = () => setChosen(!restock)
+  const { rows } = replacements
+  return { rows, picked, restock, toggle, isChecking, warning, uncounted }
+}
+
+/** Reads the histories again after a count or a delivery, which may have ended the doubt. */
+function useShortCounts(order: OrderDetails): { names: readonly string[]; isLoading: boolean; hasFailed: boolean } {
+  const products = listCountsToCheck(order)
+  const key = JSON.stringify(products)
+  const { data, error } = useAsyncData(async () => ({ key, names: await fetchShortCounts(order) }), [key])
+
+  const isLoading = products.length > 0 && data?.key !== key && error === null
+  return { names: data?.names ?? [], isLoading, hasFailed: error !== null }
+}
+
+/** A replacement from version 1.8 doesn't say which items it replaced, and a canceled one may be for a lost item. */
+function describeReplaced(
+  order: OrderDetails,
+  replacements: Replacements,
+  picked: readonly ReturnRow[],
+): string | null {
+  if (isReplacement(order) && !order.packed) return null
+
+  const { orders, items, hasFailed } = replacements
+  const isPicked = ({ from, sku }: { from: number; sku: string }) =>
+    picked.some(({ item }) => item.order.number === from && item.line.name === sku)
+  const isUnknown = hasFailed || orders.some(({ number, replaces }) => number > order.number && !replaces)
+  const mayBeLost = items.some(
+    ({ order: { state, packed }, line, old }) =>
+      state === 'cancelled' && !packed && old !== undefined && old.back < line.quantity && isPicked(old),
+  )
+  return isUnknown || mayBeLost ? t('Replaced items may be lost or broken.') : null
+}
+
+export function RestockField({ choice, label }: { choice: RestockChoice; label: string }) {
+  const { warning } = choice
+
+  return (
+    <>
+      <Checkbox checked={choice.restock} onChange={choice.toggle} label={label} />
+      {warning && (
+        <Notice isAlert title={warning}>
+          {t('Put them back in stock only if you have them.')}
+          {choice.uncounted.map(name => (
+            <CountButton key={name} name={name} />
+          ))}
+        </Notice>
+      )}
+    </>
+  )
+}

@@ -1,0 +1,76 @@
+/** Keeps the orders behind the badges and Home current on every screen, by loading only what has changed. */
+import type { OrderWithBuyer } from '@bazaar/contract'
+import { ordersPerBuyerPage } from '@bazaar/contract/log/buyer-page'
+import { isVoidPracticeSale } from '@bazaar/contract/rules/order-status'
+import { ApiRequestError, apiGet, catchApiError, delay } from '../../../shared/api.ts'
+import { reloadOnChange, voidedSalesRevision } from '../../state/changes.ts'
+import {
+  cachedOrders,
+  cacheOrderEvents,
+  loadOrdersAwaitingRefund,
+  loadOrdersAwaitingReturn,
+  loadOrdersByNumber,
+  loadOrdersToShipWithoutOriginals,
+} from './order-cache.ts'
+
+const minSyncIntervalMs = 4000
+
+/** After this many changes, the lists are loaded again instead. */
+const maxEventsPerSync = 500
+
+/** The pause after that, so that open tabs don't keep downloading the lists while the shop is busiest. */
+const listReloadPauseMs = 15_000
+
+/**
+ * Where the next sync continues. `position` is the last order event that the cache has seen. Changing a buyer or a note
+ * causes no order event, so `index` is the last log entry that was checked for those changes.
+ */
+type Cursor = { position: number; index: number }
+
+/** Returns a function that stops it. */
+export function syncOrders(): () => void {
+  let cursor: Cursor | null = null
+  let hasAwaitedReturns = false
+
+  return reloadOnChange(minSyncIntervalMs, async () => {
+    const isFirstLoad = cursor === null
+    const advanced = cursor && (await loadChanges(cursor))
+    cursor = advanced ?? (await loadLists())
+
+    // During an upgrade, the leader may not have this list yet. Everything else works without it.
+    if (advanced === null || !hasAwaitedReturns)
+      hasAwaitedReturns = (await catchApiError(loadOrdersAwaitingReturn)) === null
+    if (advanced === null && !isFirstLoad) await delay(listReloadPauseMs)
+  })
+}
+
+async function loadLists(): Promise<Cursor> {
+  const [events, changes] = await Promise.all([apiGet('/events/orders'), apiGet('/page/changes')])
+  await Promise.all([loadOrdersToShipWithoutOriginals(), loadOrdersAwaitingRefund()])
+  return { position: events.next, index: changes.data.index }
+}
+
+/** Returns null if there are too many changes, or if the server doesn't know the cursor. */
+async function loadChanges({ position, index }: Cursor): Promise<Cursor | null> {
+  const { data: changes } = await apiGet(`/page/changes?after=${index}`)
+  const events = await apiGet(`/events/orders?after=${position}&limit=${maxEventsPerSync}`).catch(error => {
+    if (error instanceof ApiRequestError && error.reason === 'INVALID') return null
+    throw error
+  })
+  if (events === null || events.data.length === maxEventsPerSync) return null
+
+  if (events.data.some(isVoidPracticeSale)) voidedSalesRevision.value++
+
+  const withoutBuyers = cacheOrderEvents(events.data.map(({ position: _, ...order }): OrderWithBuyer => order))
+  const changedPages = new Set(changes.buyerPages)
+  const onChangedPages = [...cachedOrders.peek().values()]
+    .filter(({ number, replaces }) =>
+      [number, replaces?.order ?? number].some(other => changedPages.has(getBuyerPage(other))),
+    )
+    .map(({ number }) => number)
+  await loadOrdersByNumber([...withoutBuyers, ...onChangedPages])
+
+  return { position: events.next, index: changes.index }
+}
+
+const getBuyerPage = (number: number): number => Math.floor(number / ordersPerBuyerPage)
