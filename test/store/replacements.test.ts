@@ -96,7 +96,7 @@ t.test('only items that the customer has can be replaced, by items that can be s
     ["another customer's order", 'INVALID', { from: 1 }],
     ['a name twice', 'INVALID', {}, {}],
     ['an item without shipping', 'INVALID', { name: ticket.name }],
-    ['an item without shipping, by its title', 'INVALID', { name: 'Concert ticket' }],
+    ['an item without shipping, by its title', 'INVALID', { name: ticket.title }],
     ['too many units', 'WRONG_STATE', { quantity: 3 }],
     ['too many units in two lines', 'WRONG_STATE', { quantity: 2 }, { name: M }],
     ["a return that wasn't recorded", 'WRONG_STATE', { wasReturned: true }],
