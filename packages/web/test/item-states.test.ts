@@ -1,7 +1,7 @@
 import './fixtures/browser-globals.ts'
 import { listSentItems } from '@bazaar/contract/rules/sent-items'
 import t from 'tap'
-import { describeReturnedItem } from '../src/admin/orders/model/item-states.ts'
+import { describeReturnedItem, endedUnsent } from '../src/admin/orders/model/item-states.ts'
 import { cachedOrders } from '../src/admin/orders/model/order-cache.ts'
 import { openAdmin } from './fixtures/admin.ts'
 import { createOrder, threeMugs } from './fixtures/orders.ts'
@@ -29,4 +29,21 @@ t.test("a canceled replacement's own item was never sent, so it isn't called ret
   const replaces = { order: 7, items: [{ from: 7, sku: 'MUG', back: 3, wasReturned: true }] }
   const canceled = createOrder({ number: 8, state: 'cancelled', packed: false, lines: [threeMugs], replaces })
   t.equal(describeReturnedItem(listSentItems(canceled, [])[0]), 'Replacement taken back')
+})
+
+t.test('an order with a return counts as canceled only if its replacement was never sent', async t => {
+  const original = createOrder({ packed: true, lines: [{ ...threeMugs, quantity: 1, returned: 1 }] })
+
+  for (const [title, old, packed, returned, expected] of [
+    ['the waiting cup is refunded', { back: 0 }, false, 1, true],
+    ['the mug is back', { back: 1 }, false, 1, false],
+    ['the mug is written off, and the cup is kept', { back: 1, writtenOff: 1 }, true, 0, false],
+    ["the cup's own replacement isn't cached", { back: 0 }, true, 0, false],
+    ['the cup still waits', { back: 0 }, false, 0, false],
+  ] as const) {
+    const lines = [{ name: 'CUP', price: 0, quantity: 1, returned }]
+    const replaces = { order: 7, items: [{ from: 7, sku: 'MUG', ...old }] }
+    cachedOrders.value = new Map([[8, createOrder({ number: 8, packed, lines, replaces })]])
+    t.equal(endedUnsent(original), expected, title)
+  }
 })

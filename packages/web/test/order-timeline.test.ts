@@ -125,3 +125,23 @@ t.test("the original's timeline names the item that its replacement took back", 
     t.strictSame(tell(original, ...entries), ['1 × Mug returned', text, '1 × Mug returned'])
   }
 })
+
+t.test("a plain return before a replacement's return keeps its own name", async t => {
+  t.teardown(() => (cachedOrders.value = new Map()))
+  const start = Date.parse(yesterday)
+  const entries = [1, 2].map(returned => ({
+    at: start + returned,
+    change: { lines: [{ name: 'MUG', returned }], restock: false },
+  }))
+
+  for (const [cups, texts] of [
+    [1, ['1 × Mug returned', '1 × Cup returned']],
+    [2, ['1 × Cup returned', '1 × Cup returned']],
+  ] as const) {
+    const lines = [{ name: 'CUP', title: 'Cup', price: 0, quantity: cups, returned: cups }]
+    const replaces = { order: 7, items: [{ from: 7, sku: 'MUG', back: cups }] }
+    const updatedAt = new Date(start + 2).toISOString()
+    cachedOrders.value = new Map([[8, createOrder({ number: 8, packed: true, lines, replaces, updatedAt })]])
+    t.strictSame(tell({ packed: true, lines: [{ ...threeMugs, returned: 2 }] }, ...entries), texts)
+  }
+})

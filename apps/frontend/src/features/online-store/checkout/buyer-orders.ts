@@ -60,7 +60,9 @@ export class BuyerOrders {
   /** `replacements` has those that are about to ship, or have shipped and weren't returned or replaced in turn. */
   async readExchanges(order: StoreOrder): Promise<{ replacements: LoggedOrder[] } & Pick<BuyerOrder, 'takenBack'>> {
     const all = order.packed ? await this.#deps.orders.listReplacements(order) : []
-    const states = listItemStates<LoggedOrder>(order, all)
+
+    // Canceling a shipped order doesn't say that its items came back, so only the recorded returns count.
+    const states = listItemStates<LoggedOrder>({ ...order, state: 'placed' }, all)
     const isKept = (other: LoggedOrder) =>
       !other.replaces || states.some(({ item, kept }) => item.order === other && kept > 0)
     const replacements = all.filter(other =>

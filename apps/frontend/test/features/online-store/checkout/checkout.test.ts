@@ -400,3 +400,24 @@ t.test('both return URLs must be pages of the shop, and cancelUrl defaults to ho
     await t.rejects(begin({ [field]: 'https://other.example/' }), { reason: 'INVALID', message })
   }
 })
+
+t.test("a canceled order's page lists only the items that were recorded as returned", async t => {
+  const lines = ['M', 'Cap'].map(name => ({ name, quantity: 1, price: 30, returned: 0 }))
+  const order = { number: 1, state: 'cancelled', packed: true, lines }
+
+  for (const returned of [0, 1]) {
+    const replacement = {
+      number: 2,
+      state: 'placed',
+      packed: true,
+      lines: [{ name: 'L', quantity: 1, price: 0, returned }],
+      replaces: { order: 1, items: [{ from: 1, sku: 'M', back: 1 }] },
+    }
+    const orders = new BuyerOrders({ orders: { listReplacements: async () => [replacement] } } as never)
+    const { takenBack } = await orders.readExchanges(order as never)
+    t.strictSame(
+      takenBack?.returned.map(({ name }) => name),
+      returned ? ['L'] : [],
+    )
+  }
+})

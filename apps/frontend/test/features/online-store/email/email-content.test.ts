@@ -371,4 +371,11 @@ t.test('a refund email lists the size that came back, and not the one that was p
 
   t.strictSame(listItems([]), ['Tee - M', 'Cap'])
   t.strictSame(listItems([replacement]), ['Tee - L', 'Cap'])
+
+  // A canceled order's emails repeat what was paid for, and don't say that it came back.
+  for (const kind of ['canceled', 'refunded'] as const) {
+    const canceled = { ...order, state: 'cancelled' as const, packed: true, lines }
+    const { text } = render({ kind, order: canceled, replacements: [replacement] })
+    t.strictSame(text.toLowerCase().match(/order summary|returned|tee - ./g), ['order summary', 'tee - m'])
+  }
 })

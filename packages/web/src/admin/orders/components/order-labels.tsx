@@ -1,19 +1,15 @@
 /** The small parts that the order list and the order panel share. */
 import type { OrderWithBuyer } from '@bazaar/contract'
-import { listUnits } from '@bazaar/contract/rules/item-states'
 import { isVoidPracticeSale } from '@bazaar/contract/rules/order-status'
 import { t } from '../../../shared/i18n.ts'
 import { Badge } from '../../ui/layout.tsx'
-import { getExchangedStates } from '../model/item-states.ts'
+import { endedUnsent } from '../model/item-states.ts'
 import { isLoadTestOrder, isOnlineOrder, isRegisterOrder, isReplacement } from '../model/order-helpers.ts'
 import { getOrderStatus } from '../model/order-status.ts'
 
 export function StatusBadge({ order }: { order: OrderWithBuyer }) {
   const { id, label, isProblem } = getOrderStatus(order)
-
-  // If a waiting replacement is refunded, the order counts a return, although the old item may never come back.
-  const states = id === 'returned' ? getExchangedStates(order) : null
-  if (states && listUnits(states, 'returned', 'exchanged').length === 0) return <Badge>{t('Canceled')}</Badge>
+  if (id === 'returned' && endedUnsent(order)) return <Badge>{t('Canceled')}</Badge>
 
   const openTone = ['unfulfilled', 'toPrepare', 'unpaid'].includes(id) ? 'todo' : undefined
   return <Badge tone={isProblem ? 'warn' : openTone}>{label}</Badge>

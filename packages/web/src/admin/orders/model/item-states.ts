@@ -1,6 +1,6 @@
 /** Where an order's items are, as far as the cached replacements tell. An open order has loaded all of its own. */
 import type { OrderDetails } from '@bazaar/contract'
-import { type ItemState, listItemStates } from '@bazaar/contract/rules/item-states'
+import { type ItemState, listItemStates, listUnits } from '@bazaar/contract/rules/item-states'
 import type { SentItem } from '@bazaar/contract/rules/sent-items'
 import { computed } from '@preact/signals'
 import { t } from '../../../shared/i18n.ts'
@@ -26,4 +26,11 @@ export function describeReturnedItem({ order, line }: SentItem<OrderDetails>): s
   const state = getExchangedStates(order)?.find(({ item }) => item.line === line)
   const isBack = state ? state.returned + state.exchanged > 0 : order.packed
   return isBack ? t('Already returned') : t('Replacement taken back')
+}
+
+/** If a waiting replacement is refunded, the order counts a return, although the old item may never come back. */
+export function endedUnsent(order: OrderDetails): boolean {
+  const states = getExchangedStates(order) ?? []
+  const others = listUnits(states, 'waiting', 'kept', 'returned', 'exchanged')
+  return others.length === 0 && listUnits(states, 'notSent').length > 0
 }

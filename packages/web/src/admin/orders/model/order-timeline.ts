@@ -27,7 +27,7 @@ interface Progress {
   isShipped: boolean
   readonly removed: Quantities
   /** The replacements' units that the order counts as its own returns, and that no entry has named yet. */
-  readonly unnamed: { item: Item; units: number; isRemoved: boolean }[]
+  readonly unnamed: { item: Item; units: number; lastUnits: number; isRemoved: boolean }[]
   /** The change that closed the last dispute, if the seller lost it. */
   readonly lostDispute: OrderChange | undefined
 }
@@ -47,7 +47,12 @@ export function describeHistory(order: OrderDetails, history: readonly OrderHist
     removed: countRemovedUnits(order, history),
     unnamed: (order.replaces ? [] : (getExchangedStates(order) ?? []))
       .filter(({ item }) => item.old && !item.isRefundWaived)
-      .map(({ item, returned, notSent }) => ({ item, units: returned + notSent, isRemoved: notSent > 0 })),
+      .map(({ item, returned, notSent }) => ({
+        item,
+        units: returned + notSent,
+        lastUnits: countLastReturn(item, history),
+        isRemoved: notSent > 0,
+      })),
     lostDispute: order.payment?.chargedBack ? lastClosing : undefined,
   }
 
@@ -65,6 +70,15 @@ export function describeHistory(order: OrderDetails, history: readonly OrderHist
       : t('The customer withdrew from the contract'),
   }))
   return [...events, ...withdrawals]
+}
+
+/** The units that the original recorded as returned at the same time as the last change of this item's replacement. */
+function countLastReturn({ order, paidLine }: Item, history: readonly OrderHistoryEntry[]): number {
+  const [last, previous] = history.flatMap(({ at, change }) => {
+    const total = change?.lines?.find(({ name }) => name === paidLine.name)?.returned
+    return total === undefined || at > Date.parse(order.updatedAt ?? '') ? [] : { at, total }
+  })
+  return last?.at === Date.parse(order.updatedAt ?? '') ? last.total - (previous?.total ?? 0) : 0
 }
 
 /** The log counts them as returned, but these units were taken off the order before it shipped. */
@@ -176,7 +190,10 @@ function describeReturns(
     // When a replacement is taken back, the order records a return of its own line, without restocking it.
     for (const other of restock === false ? unnamed : []) {
       const { paidLine, line, order: replacement } = other.item
-      const share = Math.min(units, other.units)
+
+      // An earlier entry may be a plain return, so it can't take the units that are known to have come back later.
+      const laterUnits = at < Date.parse(replacement.updatedAt ?? '') ? other.lastUnits : 0
+      const share = Math.min(units, other.units - laterUnits)
       if (share <= 0 || paidLine.name !== name || Date.parse(replacement.createdAt ?? '') > at) continue
 
       labels[other.isRemoved ? 'removed' : 'returned'].push(formatItem(share, getLineTitle(line)))
