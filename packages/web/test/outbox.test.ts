@@ -151,3 +151,11 @@ t.test('only the newest three notices about finished writes stay', async t => {
     ['/products/B/stock', '/products/C/stock', '/products/D/stock'],
   )
 })
+
+t.test("a refused retry of a stock change isn't taken for a sign-out, but that of an order is", async t => {
+  mockApi(unavailable(), createFailure('FORBIDDEN', {}, 403), {})
+  await t.rejects(addStock(), { reason: 'FORBIDDEN' })
+
+  mockApi(unavailable(), createFailure('FORBIDDEN', {}, 403), {})
+  await t.resolves(sendMutation('Order #7 paid', 'PATCH', '/orders/7', { state: 'placed' }))
+})
