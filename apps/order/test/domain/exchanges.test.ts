@@ -1,4 +1,11 @@
-import { type Command, getOrderPayment, type OrderChange, type OrderLogEvent } from '@bazaar/contract'
+import {
+  type Command,
+  calculateRefundBalance,
+  getOrderPayment,
+  type OrderChange,
+  type OrderLogEvent,
+} from '@bazaar/contract'
+import { isSaleIntact } from '@bazaar/contract/rules/order-status'
 import t from 'tap'
 import { createReplacement, type ShirtSale, sellShirts } from '../fixtures/shirt-sale.ts'
 
@@ -186,6 +193,35 @@ t.test("a cancellation that Stripe reports doesn't restock an exchanged item", a
   })
   t.strictSame(readFigures(), ['5/4/4', 0])
 })
+
+for (const [title, update, state] of [
+  ["a full refund in Stripe's Dashboard", { refunded: 54 }, 'placed'],
+  ["Stripe's cancellation", { refunded: 54, change: canceled }, 'cancelled'],
+] as const) {
+  t.test(`after ${title} of an M and two caps, the L is on hold, and the M is restocked when it's back`, async t => {
+    const { run, read, change, readStock, listAwaitingReturn } = await sellShirts()
+    const payment = { sessionId: 'cs_1', status: 'paid', isTest: false, amount: 54 } as const
+    const lines = [
+      { name: 'Cap', quantity: 2, price: 12 },
+      { name: 'M', quantity: 1, price: 30 },
+    ]
+    await run({ type: 'rebuild', key: 'store cart', reference: 'A', lines, extras: [], payment })
+    await change(2, shipped)
+    const replaces = { order: 2, items: [{ from: 2, sku: 'M', back: 0 }] }
+    await run({ ...createReplacement('a'), reference: 'R-2', replaces } as Command)
+
+    const refund = { ...update, payment: { ...payment, refunded: 54 } }
+    await run({ type: 'payment', key: 'store b', number: 2, ifIndex: read(2).index, update: refund })
+
+    // The shop's first order has taken another M.
+    t.strictSame(['M', 'L', 'Cap'].map(readStock), [3, 4, state === 'placed' ? 3 : 5])
+    t.strictSame([read(2).state, calculateRefundBalance(read(2)).due, isSaleIntact(read(2))], [state, 0, false])
+    t.strictSame(await listAwaitingReturn(), [3])
+
+    await change(3, oldIsBack)
+    t.strictSame([readStock('M'), await listAwaitingReturn()], [4, []])
+  })
+}
 
 t.test("an M that version 1.9 restocked while it was away isn't restocked again", async t => {
   const { log, ledger, replace, change, readFigures, listAwaitingReturn } = await sellShirts()

@@ -1,4 +1,4 @@
-import type { Listing, Product } from '@bazaar/contract'
+import type { Product } from '@bazaar/contract'
 import { useMemo } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
 import { createSearchMatcher } from './search-matcher.ts'
@@ -44,16 +44,6 @@ export function useProductSearch<Item extends NamedProduct>(
     [sortedNames, query],
   )
   return matchingNames.flatMap(name => productsByName.get(name) ?? [])
-}
-
-/** Puts each product's variants in the seller's order, at the place where the first of them is. */
-export function sortVariants<Item extends NamedProduct>(
-  skus: readonly Item[],
-  listingsBySku: ReadonlyMap<string, Pick<Listing, 'variants'>>,
-): Item[] {
-  const skusByName = new Map(skus.map(sku => [sku.name, sku]))
-  const groups = new Set(skus.map(({ name }) => listingsBySku.get(name)?.variants ?? [{ name }]))
-  return [...groups].flat().flatMap(({ name }) => skusByName.get(name) ?? [])
 }
 
 export const productSearchProps = { label: t('Search products'), placeholder: t('Search title or SKU') }
