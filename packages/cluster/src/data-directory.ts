@@ -107,6 +107,12 @@ export function assertStorageMatches(dataDir: string, isInDatabase: boolean): vo
   if (!isInDatabase && anyReplicaHas('copy.jsonl')) throwMismatch('a database: start it with --database', 'files')
 }
 
+/** The directories of the replicas and the catalogs. */
+export function listProcessDirectories(dataDir: string): string[] {
+  if (statSync(dataDir, { throwIfNoEntry: false })?.isDirectory() !== true) return []
+  return readdirSync(dataDir).filter(name => /^(order|catalog)-\d+$/.test(name))
+}
+
 export function listReplicaDirectories(dataDir: string): string[] {
   if (statSync(dataDir, { throwIfNoEntry: false })?.isDirectory() !== true) return []
   return readdirSync(dataDir)

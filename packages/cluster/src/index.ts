@@ -7,6 +7,7 @@ export {
   assertStorageMatches,
   detectReplicaCount,
   getOrCreateAdminToken,
+  listProcessDirectories,
   listReplicaDirectories,
   nodeFilePath,
   prepareDataDirectory,
@@ -29,7 +30,7 @@ export {
 export { fetchKeptFormat } from './kept-format.ts'
 export type { ProcessState, SupervisorNotice } from './managed-process.ts'
 export { maxLogFileBytes } from './process-output.ts'
-export { bazaarCommand, formatShopCommand } from './shell.ts'
+export { bazaarCommand, formatMoveAsideCommand, formatShopCommand } from './shell.ts'
 export { readProcStat } from './startup-timeout.ts'
 export { fetchLogFormat, type ProcessStatus, type SupervisorStatus, sendProcessRequest } from './status.ts'
 export { readUnitProperty, runSystemctl } from './systemctl.ts'

@@ -1,8 +1,7 @@
 /** Knows how a shop is started, stopped, and logged, so that no message advises starting a second one. */
-import { shellQuote } from '@bazaar/contract'
-import { hasListener, localFilePath, pathExists, socketPath } from '@bazaar/data-directory'
-import { controlSocketName, listReplicaDirectories, nodeFilePath } from './data-directory.ts'
-import { formatShopCommand } from './shell.ts'
+import { hasListener, localFiles, pathExists, socketPath } from '@bazaar/data-directory'
+import { controlSocketName, listProcessDirectories, listReplicaDirectories, nodeFilePath } from './data-directory.ts'
+import { formatMoveAsideCommand, formatShopCommand } from './shell.ts'
 import { readUnitProperties, readUnitProperty } from './systemctl.ts'
 import {
   type DeployedUnits,
@@ -86,12 +85,15 @@ export function formatLostLogSteps(dataDir: string): string {
   const { stopCommand, startCommand } = unitsInstallation
   const whileStopped = (command: string) => `    ${stopCommand} && ${command} && ${startCommand}`
 
+  // Replicas that keep their Raft state would wait for the lost log, and a catalog would keep the old products.
+  const remains = [localFiles.startMarker.path, ...listProcessDirectories(dataDir)]
+
   return [
     "  if you still have the replicas' directories, put them back while the shop is stopped",
     '  to restore a backup, replace BACKUP with its file or with s3://BUCKET/PREFIX, and run:',
     whileStopped(formatShopCommand(dataDir, 'restore BACKUP')),
     '  to begin an empty shop instead, run:',
-    whileStopped(`sudo rm ${shellQuote(localFilePath(dataDir, 'startMarker'))}`),
+    whileStopped(formatMoveAsideCommand(dataDir, remains)),
   ].join('\n')
 }
 

@@ -1,3 +1,4 @@
+import { join } from 'node:path'
 import { shellQuote } from '@bazaar/contract'
 import { readDeployedUnits } from './unit-files.ts'
 
@@ -15,4 +16,10 @@ export const bazaarCommand = /node_modules\/\.bin\/(\.\.\/.+\/)?bazaar$/.test(in
 export function formatShopCommand(dataDir: string, command: string): string {
   const prefix = readDeployedUnits(dataDir) === null ? '' : 'sudo '
   return `${prefix}${bazaarCommand} ${command} --data ${shellQuote(dataDir)}`
+}
+
+/** Names each file, because the user's shell may not list the data directory, and so can't expand a wildcard there. */
+export function formatMoveAsideCommand(dataDir: string, names: readonly string[]): string {
+  const paths = names.map(name => shellQuote(join(dataDir, name)))
+  return `sudo mv ${paths.join(' ')} "$(sudo mktemp -d /root/replaced-XXXX)"`
 }

@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { writeFileSync } from 'node:fs'
+import { mkdirSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { socketPath } from '@bazaar/data-directory'
@@ -141,11 +141,12 @@ t.test('the status of a shop that has lost every log has the commands that reope
   t.equal(await readTrouble(), null, 'a new shop has lost nothing')
 
   writeFileSync(join(directory, '.started'), '')
+  mkdirSync(join(directory, 'order-1'))
   const [stop, start] = ["sudo systemctl stop bazaar.target 'bazaar-*'", 'sudo systemctl start bazaar.target']
   t.strictSame((await readTrouble())?.match(/^no replica.*|sudo .*/gm), [
     'no replica has the order log anymore, so the shop stays closed',
     `${stop} && bazaar restore BACKUP --data ${directory} && ${start}`,
-    `${stop} && sudo rm ${directory}/.started && ${start}`,
+    `${stop} && sudo mv ${directory}/.started ${directory}/order-1 "$(sudo mktemp -d /root/replaced-XXXX)" && ${start}`,
   ])
 })
 

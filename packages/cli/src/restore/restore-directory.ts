@@ -1,8 +1,13 @@
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, readdirSync, renameSync, rmdirSync, rmSync, statSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { areUnitsStopped, type DeployedUnits, unitsInstallation } from '@bazaar/cluster'
-import { shellQuote } from '@bazaar/contract'
+import {
+  areUnitsStopped,
+  type DeployedUnits,
+  formatMoveAsideCommand,
+  listProcessDirectories,
+  unitsInstallation,
+} from '@bazaar/cluster'
 import { findLostLogProblem, localFilePath, localFiles, pathExists } from '@bazaar/data-directory'
 import { CommandLineError } from '@bazaar/terminal'
 import { findInstalledUnit } from '../systemd/service-unit.ts'
@@ -24,12 +29,12 @@ export class RestoreDirectory {
   }
 
   get hasShop(): boolean {
-    return this.#listShopFiles().length > 0
+    return listProcessDirectories(this.path).length > 0
   }
 
   /** Under stopped units, the remains of a shop that has lost every log don't count, because it can't open again. */
   async assertNoShop(): Promise<void> {
-    const shopFiles = this.#listShopFiles()
+    const shopFiles = listProcessDirectories(this.path)
     if (shopFiles.length === 0) return
 
     const problem = `${this.path} already contains a shop (${shopFiles[0]})`
@@ -41,21 +46,19 @@ export class RestoreDirectory {
     }
     if (findLostLogProblem(this.path) !== null) return
 
-    // The user's shell may not list the data directory, so it couldn't expand a wildcard there.
-    const paths = shopFiles.map(name => shellQuote(join(this.path, name))).join(' ')
-    const command = `sudo mv ${paths} "$(sudo mktemp -d /root/replaced-XXXX)"`
+    const command = formatMoveAsideCommand(this.path, shopFiles)
     throw new CommandLineError(`${problem}; to replace it, first move it aside with: ${command}`)
   }
 
   /** Like `assertNoShop`, and then moves the remains of a lost shop out of the way. Returns messages to print. */
   async makeRoom(): Promise<string[]> {
     await this.assertNoShop()
-    const leftovers = this.#listShopFiles()
+    const leftovers = listProcessDirectories(this.path)
     // The restored directories take these names, and must count as new to get their owner.
     this.#existingFiles = this.#existingFiles?.filter(name => !leftovers.includes(name)) ?? null
 
     for (const name of leftovers) removeIfEmpty(join(this.path, name))
-    const names = this.#listShopFiles()
+    const names = listProcessDirectories(this.path)
     if (names.length === 0) return []
 
     // The remains may hold the only trace of orders that are newer than the backup, so they aren't deleted.
@@ -94,10 +97,6 @@ export class RestoreDirectory {
     const newPaths = this.#listNewFiles().map(name => join(this.path, name))
     execFileSync('chown', [owner, this.path])
     if (newPaths.length > 0) execFileSync('chown', ['-Rh', owner, ...newPaths])
-  }
-
-  #listShopFiles(): string[] {
-    return this.#listFiles().filter(name => /^(order|catalog)-\d+$/.test(name))
   }
 
   #listNewFiles(): string[] {
