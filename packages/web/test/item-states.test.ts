@@ -1,8 +1,9 @@
 import './fixtures/browser-globals.ts'
 import { listSentItems } from '@bazaar/contract/rules/sent-items'
 import t from 'tap'
-import { describeReturnedItem, endedUnsent } from '../src/admin/orders/model/item-states.ts'
+import { describeReturnedItem, endedUnsent, getExchangedStates } from '../src/admin/orders/model/item-states.ts'
 import { cachedOrders } from '../src/admin/orders/model/order-cache.ts'
+import { summarizeLines } from '../src/admin/orders/model/order-helpers.ts'
 import { openAdmin } from './fixtures/admin.ts'
 import { createOrder, threeMugs } from './fixtures/orders.ts'
 
@@ -46,4 +47,13 @@ t.test('an order with a return counts as canceled only if its replacement was ne
     cachedOrders.value = new Map([[8, createOrder({ number: 8, packed, lines, replaces })]])
     t.equal(endedUnsent(original), expected, title)
   }
+})
+
+t.test("an order's row names what was paid for while the replacement that came back isn't loaded", async t => {
+  const original = createOrder({ packed: true, lines: [{ ...threeMugs, quantity: 1, returned: 1 }] })
+  const lines = [{ name: 'CUP', price: 0, quantity: 1, returned: 0 }]
+  const replaces = { order: 7, items: [{ from: 7, sku: 'MUG', back: 0 }] }
+  cachedOrders.value = new Map([[8, createOrder({ number: 8, packed: true, lines, replaces })]])
+
+  t.equal(summarizeLines(original, getExchangedStates(original)), 'Taken back: Mug')
 })

@@ -88,7 +88,9 @@ export function summarizeLines(order: OrderDetails, exchanged: readonly ItemStat
     return isRefundedWithoutReturn(order) ? t('Refunded: {items}', { items }) : items
   }
 
-  const takenBack = exchanged ? listUnits(exchanged, 'returned', 'notSent') : order.lines
+  // The order list may have only some of an order's replacements, and not the one that came back.
+  const units = listUnits(exchanged ?? [], 'returned', 'notSent')
+  const takenBack = units.length > 0 ? units : order.lines
   const items = takenBack.map(line => formatUnits(getLineTitle(line), line.quantity)).join(', ')
   return items && t('Taken back: {items}', { items })
 }
