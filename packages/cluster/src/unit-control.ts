@@ -48,7 +48,9 @@ export function connectUnits(dataDir: string, { url, processNames }: DeployedUni
   const status = async () => {
     const processes = await Promise.all((await listProcesses()).map(process => fetchProcessStatus(dataDir, process)))
     const replicas = processes.filter(({ name }) => getServiceName(name) === 'order')
-    if (replicas.every(({ lastIndex }) => !lastIndex)) reportLostLog(dataDir, replicas)
+
+    // A replica that is paused or slow may still have its deleted log open, and stopping it would lose that log.
+    if (replicas.every(({ state, lastIndex }) => state === 'down' || lastIndex === 0)) reportLostLog(dataDir, replicas)
     return { processes }
   }
 

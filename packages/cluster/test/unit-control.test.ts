@@ -148,6 +148,9 @@ t.test('the status of a shop that has lost every log has the commands that reope
     `${stop} && bazaar restore BACKUP --data ${directory} && ${start}`,
     `${stop} && sudo mv ${directory}/.started ${directory}/order-1 "$(sudo mktemp -d /root/replaced-XXXX)" && ${start}`,
   ])
+
+  await startProcess('order-1')
+  t.equal(await readTrouble(), null, "a replica that doesn't report its log may still have it")
 })
 
 // The state comes from /proc, which only Linux has.
