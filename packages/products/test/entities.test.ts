@@ -37,6 +37,9 @@ t.test("a product that an older release left encoded isn't added a second time",
   t.strictSame(await getChanges(`Name,Price,Stock\n${name},8,5`, { name: 'LP', title: name }), [
     { name: 'LP', price: 8 },
   ])
+  t.strictSame(await getChanges('Name,Price\nA&#xA0;B,8', { name: 'LP', title: 'A&#xA0;B' }), [
+    { name: 'LP', price: 8 },
+  ])
   t.strictSame(await getChanges(`SKU,Name,Price,Stock\nLP,${name},9,5`, { name }), [
     { name, title: 'AC/DC', sku: 'LP' },
   ])
