@@ -85,7 +85,7 @@ export function formatLostLogSteps(dataDir: string): string {
   const { stopCommand, startCommand } = unitsInstallation
   const whileStopped = (command: string) => `    ${stopCommand} && ${command} && ${startCommand}`
 
-  // Replicas that keep their Raft state would wait for the lost log, and a catalog would keep the old products.
+  // If only the marker were moved, the replicas would wait for the lost log, and a catalog would keep the old products.
   const remains = [localFiles.startMarker.path, ...listProcessDirectories(dataDir)]
 
   return [

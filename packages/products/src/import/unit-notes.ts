@@ -48,7 +48,7 @@ const measurementPattern = new RegExp(
     longitud lunghezza comprimento conteudo lengte inhoud packsize ^net(?:qty|quantity) grundpreis`),
 )
 
-/** These say that the unit is the one in which the product is sold, whichever column precedes it. */
+/** A heading such as `Price unit` or `Sold by` names the unit of sale, even if it follows a weight. */
 const sellingPattern = new RegExp(anyOf('pri pre[iczo] sale sell sold verk ven[dt] ^(?:per|pro|par|por|je)$'))
 
 export function findUnitNotes(table: ProductTable, rows: readonly SelectedRow[]): ImportNote[] {

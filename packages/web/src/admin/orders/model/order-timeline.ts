@@ -72,7 +72,10 @@ export function describeHistory(order: OrderDetails, history: readonly OrderHist
   return [...events, ...withdrawals]
 }
 
-/** The units that the original recorded as returned at the same time as the last change of this item's replacement. */
+/**
+ * When a replacement is taken back, its original records the return at the same instant. Returns the units of that
+ * entry, or 0 if the replacement's last change was something else.
+ */
 function countLastReturn({ order, paidLine }: Item, history: readonly OrderHistoryEntry[]): number {
   const [last, previous] = history.flatMap(({ at, change }) => {
     const total = change?.lines?.find(({ name }) => name === paidLine.name)?.returned
@@ -191,7 +194,8 @@ function describeReturns(
     for (const other of restock === false ? unnamed : []) {
       const { paidLine, line, order: replacement } = other.item
 
-      // An earlier entry may be a plain return, so it can't take the units that are known to have come back later.
+      // An entry from before the replacement's last change may be a plain return, so the units of that last change
+      // are saved for their own entry.
       const laterUnits = at < Date.parse(replacement.updatedAt ?? '') ? other.lastUnits : 0
       const share = Math.min(units, other.units - laterUnits)
       if (share <= 0 || paidLine.name !== name || Date.parse(replacement.createdAt ?? '') > at) continue
