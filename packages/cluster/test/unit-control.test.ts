@@ -8,6 +8,7 @@ import t, { type Test } from 'tap'
 import { mockSystemctl } from '../../../test/support/mock-systemctl.ts'
 import { createTempDirectory } from '../../../test/support/temp-directory.ts'
 import { waitFor } from '../../../test/support/wait.ts'
+import { bazaarCommand } from '../src/shell.ts'
 import { readProcStat } from '../src/startup-timeout.ts'
 import { connectUnits } from '../src/unit-control.ts'
 
@@ -145,7 +146,7 @@ t.test('the status of a shop that has lost every log has the commands that reope
   const [stop, start] = ["sudo systemctl stop bazaar.target 'bazaar-*'", 'sudo systemctl start bazaar.target']
   t.strictSame((await readTrouble())?.match(/^no replica.*|sudo .*/gm), [
     'no replica has the order log anymore, so the shop stays closed',
-    `${stop} && bazaar restore BACKUP --data ${directory} && ${start}`,
+    `${stop} && ${bazaarCommand} restore BACKUP --data ${directory} && ${start}`,
     `${stop} && sudo mv ${directory}/.started ${directory}/order-1 "$(sudo mktemp -d /root/replaced-XXXX)" && ${start}`,
   ])
 
