@@ -11,7 +11,7 @@ import { suggestRefundAmount } from '../../packages/web/src/admin/orders/model/r
 import {
   getPaidOrderNumber,
   loadReplacements,
-  restockOldUnit,
+  recordOldUnit,
 } from '../../packages/web/src/admin/orders/model/replacements.ts'
 import {
   listReturnRows,
@@ -99,7 +99,7 @@ async function exchangeAndRefund(t: Test): Promise<ShirtSale> {
   const replacement = await replace({}, shipped)
   t.strictSame(await readFigures(), figures('5/4/4', 0, '1/0', 0), 'L sent')
 
-  await restockOldUnit((await listItems(number))[1])
+  await recordOldUnit((await listItems(number))[1])
   t.strictSame(await readFigures(), figures('5/5/4', 0, '1/0', 0), 'M back')
   t.strictSame(await readHistory(M), [`held|-1|${number}`, `sold|0|${number}`, `returned|1|${replacement}`])
   t.strictSame(await listRows(number), ['1 exchanged L'])
