@@ -58,3 +58,12 @@ for (const [title, play, expected] of stories) {
     t.strictSame(await readExchanges(sale), expected)
   })
 }
+
+t.test("a report reads a sale's entries once, however many replacements it has", async t => {
+  const sale = await sellShirts()
+  for (let count = 0; count < 30; count++) await sale.replace({}, canceled)
+
+  const readEntry = t.capture(sale.ledger, 'readEntry', sale.ledger.readEntry)
+  await readExchanges(sale)
+  t.ok(readEntry.calls.length < 2 * sale.ledger.appliedIndex, `it read ${readEntry.calls.length} entries`)
+})

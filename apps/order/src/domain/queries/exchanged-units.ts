@@ -11,21 +11,43 @@ import type { Ledger } from '../state/ledger.ts'
 
 type OrderEntry = LogEntry & OrderLogEvent
 
-/** The changes that one of a replacement's log entries makes. A product may be listed several times. */
-export function listExchangedUnits({ index, replaces }: OrderEntry, ledger: Ledger): ExchangedUnits[] {
-  if (replaces === undefined) return []
+/** Serves one page of a report. It reads each sale's entries only once, because a sale may have many replacements. */
+export class ExchangeReader {
+  readonly #ledger: Ledger
+  readonly #versionsByOriginal = new Map<number, LoggedOrder[]>()
 
-  const linked = [...ledger.readOrderEntries(replaces.order), ...ledger.readReplacementEntries(replaces.order)]
-  const entries = linked.filter(entry => entry.index <= index).sort((a, b) => a.index - b.index)
-  const before = listKeptUnits(replaces.order, entries.slice(0, -1))
-  return [
-    ...listKeptUnits(replaces.order, entries),
-    ...before.map(({ name, exchanged }) => ({ name, exchanged: -exchanged })),
-  ]
+  constructor(ledger: Ledger) {
+    this.#ledger = ledger
+  }
+
+  /** The changes that one of a replacement's log entries makes. A product may be listed several times. */
+  listExchangedUnits(entry: OrderEntry): ExchangedUnits[] {
+    const { index, replaces } = entry
+    const mayChangeUnits = entry.before === undefined || entry.returned > 0 || entry.state === 'cancelled'
+    if (replaces === undefined || !mayChangeUnits) return []
+
+    const versions = this.#readVersions(replaces.order).filter(version => version.index <= index)
+    const before = listKeptUnits(replaces.order, versions.slice(0, -1))
+    return [
+      ...listKeptUnits(replaces.order, versions),
+      ...before.map(({ name, exchanged }) => ({ name, exchanged: -exchanged })),
+    ]
+  }
+
+  /** Every version of the original and of its replacements, oldest first. */
+  #readVersions(original: number): LoggedOrder[] {
+    const cached = this.#versionsByOriginal.get(original)
+    if (cached !== undefined) return cached
+
+    const entries = [...this.#ledger.readOrderEntries(original), ...this.#ledger.readReplacementEntries(original)]
+    const versions = entries.sort((a, b) => a.index - b.index).map(entry => toLoggedOrder(entry) as LoggedOrder)
+    this.#versionsByOriginal.set(original, versions)
+    return versions
+  }
 }
 
-function listKeptUnits(number: number, entries: readonly OrderEntry[]): ExchangedUnits[] {
-  const orders = new Map(entries.map(entry => [entry.number, toLoggedOrder(entry) as LoggedOrder]))
+function listKeptUnits(number: number, versions: readonly LoggedOrder[]): ExchangedUnits[] {
+  const orders = new Map(versions.map(version => [version.number, version]))
   const original = orders.get(number)
   const items = original === undefined ? [] : listSentItems(original, [...orders.values()])
 
