@@ -63,3 +63,22 @@ t.test("a unit beside a weight is the price's if its heading says so, or if the 
     t.strictSame(await readUnitNotes(`Name;Price;${headings}\nRope;9;2;m`), [`${label}: "Rope" ("m")`], headings)
   }
 })
+
+t.test("a unit beside a size is the size's only if that is a number", async t => {
+  t.strictSame(await readUnitNotes('Name;Price;Size;Unit\nOil;9;500;ml\nRope;4;2,5;m\nEggs;3;Large;kg\nBrie;9;;kg'), [
+    `${label}: "Eggs" ("kg"), "Brie" ("kg")`,
+  ])
+  t.strictSame(await readUnitNotes('Name;Price;Size;Sold by\nRope;4;8;m'), [`${label}: "Rope" ("m")`])
+})
+
+t.test('a product that is sold by weight gets the note without a unit', async t => {
+  for (const heading of split('Sold by weight|Priced by weight|Verkauf nach Gewicht|Vendu au poids|Vendido por peso')) {
+    const notes = await readUnitNotes(`Name;Price;${heading}\nBrie;9;Y\nMug;7;N\nCap;5;`)
+    t.strictSame(notes, [`${label}: "Brie" ("${heading}")`], heading)
+  }
+  t.strictSame(await readUnitNotes('Name;Price;Sold by\nBrie;9;Weight\nMug;7;Each'), [`${label}: "Brie" ("Weight")`])
+
+  for (const heading of split('Weight|Shipping by weight|Selling weight')) {
+    t.strictSame(await readUnitNotes(`Name;Price;${heading}\nMug;7;1`), [], heading)
+  }
+})

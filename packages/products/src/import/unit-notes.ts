@@ -1,4 +1,5 @@
 /** Finds prices by weight, length, area, or volume, in seven languages. The shop sells only whole items. */
+import { yesPattern } from '../model/cell-values.ts'
 import { phrase } from '../model/phrase.ts'
 import { type ImportNote, quoteValue } from '../model/validation.ts'
 import { anyOf, normalizeHeader } from '../table/export-formats.ts'
@@ -18,6 +19,8 @@ const per = `(?:/|\\b${anyOf('per pro je par por au al le el il')} ) ?`
 const amount = '(?:\\d[\\d.,]* ?)'
 const unit = `(?:${longUnit}|${shortUnit})\\b(?!['’])`
 
+const weightWord = anyOf('weight gewicht poids peso')
+
 /** `Price in pounds` and `Price (Ft)` name a currency, so these are units only after a word such as `per`. */
 const currencyLookalike = '(?:pound|libra|(?<!sq )ft)'
 
@@ -28,7 +31,7 @@ const headingPattern = new RegExp(
 )
 
 /** `500 g` and `Bottle (750 ml)` are the size of one item, but `1 kg` and `100 g` are usual measures for a price. */
-const cellPattern = new RegExp(`^\\D*(?:\\b|${per}${amount})${unit}|^(?:1|100|1000) ?${unit}\\.?$`)
+const cellPattern = new RegExp(`^\\D*(?:\\b|${per}${amount})${unit}|^(?:1|100|1000) ?${unit}\\.?$|\\b${weightWord}$`)
 
 const unitHeading = anyOf('units? einheit unite unidad unita unidade eenheid')
 
@@ -51,6 +54,13 @@ const measurementPattern = new RegExp(
 /** A heading such as `Price unit` or `Sold by` names the unit of sale, even if it follows a weight. */
 const sellingPattern = new RegExp(anyOf('pri pre[iczo] sale sell sold verk ven[dt] ^(?:per|pro|par|por|je)$'))
 
+const sizePattern = new RegExp(`^${anyOf('size gro(?:ß|ss)e taille tamano formato tamanho maat')}$`)
+
+/** A heading over a yes or no, such as `Sold by weight`. */
+const byWeightPattern = new RegExp(
+  `^${anyOf('sold sell pri[cj] pre[iczo] verk ven[dt]')}\\w* ${anyOf('by nach au por a op')} ${weightWord}$`,
+)
+
 export function findUnitNotes(table: ProductTable, rows: readonly SelectedRow[]): ImportNote[] {
   const { headers, columns } = table
   const label = phrase('prices by weight or measure are imported as the price of one item')
@@ -59,11 +69,26 @@ export function findUnitNotes(table: ProductTable, rows: readonly SelectedRow[])
   const measuredHeadings = priceHeadings.filter(heading => headingPattern.test(toWords(heading)))
   if (measuredHeadings.length > 0) return measuredHeadings.map(heading => [label, quoteValue(heading)])
 
-  const unitColumns = [...headers.keys()].filter(column => isUnitColumn(headers, column))
+  const unitReaders = [...headers.keys()].flatMap(column => createUnitReader(headers, column) ?? [])
   return rows.flatMap(({ row, group, title }): ImportNote[] => {
-    const measure = unitColumns.map(column => row.getCell(column) || group.head.getCell(column)).find(isMeasure)
+    const getCell = (column: number) => row.getCell(column) || group.head.getCell(column)
+    const measure = unitReaders.map(readUnit => readUnit(getCell)).find(isMeasure)
     return measure === undefined ? [] : [[label, `${quoteValue(title || row.get('sku'))} (${quoteValue(measure)})`]]
   })
+}
+
+/** Returns what a row is sold by, or an empty text. */
+type UnitReader = (getCell: (column: number) => string) => string
+
+function createUnitReader(headers: readonly string[], column: number): UnitReader | null {
+  const heading = headers[column] ?? ''
+  if (byWeightPattern.test(toWords(heading))) return getCell => (yesPattern.test(getCell(column)) ? heading : '')
+  if (!isUnitColumn(headers, column)) return null
+
+  // The unit belongs to the size in `500,ml`, but not in `Large,kg`.
+  const followsSize =
+    sizePattern.test(normalizeHeader(headers[column - 1] ?? '')) && !sellingPattern.test(normalizeHeader(heading))
+  return getCell => (followsSize && /^[\d.,]+$/.test(getCell(column - 1)) ? '' : getCell(column))
 }
 
 function isUnitColumn(headers: readonly string[], column: number): boolean {
