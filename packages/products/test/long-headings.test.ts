@@ -132,3 +132,25 @@ t.test('in a file with prices, only a heading that speaks of stock is proposed',
   const remembered = await read('Name;Price;Leeds;UOM_Count\nMug;9;7;6', { savedMappings: [['Leeds', 'quantity']] })
   t.strictSame(remembered.warnings, [])
 })
+
+t.test("a heading that names the stock but doesn't count it isn't proposed", async t => {
+  for (const heading of split(`Stock number|Stock No.|Inventory ref|Inventarnummer|Lagerplatz|Lagerort|Stock location
+    |Numéro d'inventaire|Número de inventario|Voorraadlocatie|Days in stock|Restock level|Stock threshold
+    |Stock turnover|Quantity step|Qty increment|Quantity limit|Qty discount`)) {
+    t.equal((await read(`Name;Price;${heading}\nMug;9;6`)).stockHint, null, heading)
+  }
+
+  for (const heading of split('Nr in stock|Stock numbers|Qty at location|Stock Nordhorn|Lager Erfurt|Limited stock')) {
+    const { stockHint } = await read(`Name;Price;${heading}\nMug;9;6`)
+    t.equal(stockHint?.split(';')[0], `the stock may be in "${heading}"`, heading)
+  }
+})
+
+t.test('"Stock #" may hold item numbers, so another stock column gets a warning', async t => {
+  const { warnings } = await read('Stock #;Name;Price;Current stock\n1041;Mug;9;3')
+  t.strictSame(
+    warnings.map(warning => warning.split(';')[0]),
+    ['the stock is read from "Stock #", but may be in "Current stock"'],
+  )
+  t.strictSame((await read('Stock;Name;Price;Current stock\n4;Mug;9;3')).warnings, [])
+})

@@ -127,9 +127,10 @@ function checkOtherCounts(table: MappedTable): string | null {
   const { columns, overriddenFields, ignoredColumns, rememberedColumns } = mapping
   if (overriddenFields.has('quantity')) return null
 
-  // In a product list, only an earlier choice or Shopify's pair of `On hand` columns can win over one such as `Qty`.
-  const isRemembered = columns.quantity.some(column => rememberedColumns.includes(column))
-  if (!table.isStockCount && !isRemembered && columns.newQuantity.length === 0) return null
+  // In a product list, the column that was read is in doubt only if it comes from an earlier choice, is one of Shopify's
+  // two `On hand` columns, or is called `Stock #`, which may hold item numbers.
+  const isInDoubt = (column: number) => rememberedColumns.includes(column) || headers[column]?.endsWith('#')
+  if (!table.isStockCount && !columns.quantity.some(isInDoubt) && columns.newQuantity.length === 0) return null
 
   // After the subtraction, `On hand` equals `Available`, so that column needs no warning.
   const isRemainder = (heading: string) => getSubtracted(table).length > 0 && /^available/i.test(heading)

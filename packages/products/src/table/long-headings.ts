@@ -163,10 +163,16 @@ const contentsPattern = new RegExp(
     pagina`),
 )
 
+/** These name the stock but don't count it: an item's number, its place, a time span, or a rule for ordering. */
+const aboutStockPattern = new RegExp(
+  anyOf(`^(?:${stockNoun}|inventar)(?:no|nr|ref|num(?:m?ber|mer)?|location|bin|platz|ort|fach|locatie)$
+    ^(?:numero|emplacement|ubicacion)(?:de?|di)?invent restock days threshold turnover step$ increment limit$ discount`),
+)
+
 /** Whether a heading in a product list speaks of stock. Such a list has many other numbers, such as a pack's size. */
 export function speaksOfStock(heading: string): boolean {
   const letters = toLetters(heading)
-  if (isMoneyHeading(heading) || isOtherNumberHeading(heading)) return false
+  if (isMoneyHeading(heading) || isOtherNumberHeading(heading) || aboutStockPattern.test(letters)) return false
   if (plainStockPattern.test(letters) || bareCountPattern.test(letters) || countedPattern.test(letters)) return true
 
   return likelyPatterns.quantity.test(letters.replaceAll('count', '')) && !contentsPattern.test(letters)
