@@ -145,3 +145,25 @@ t.test("a plain return before a replacement's return keeps its own name", async 
     t.strictSame(tell({ packed: true, lines: [{ ...threeMugs, returned: 2 }] }, ...entries), texts)
   }
 })
+
+t.test("a return that the original records in a second request keeps the replacement's name", async t => {
+  t.teardown(() => (cachedOrders.value = new Map()))
+  const start = Date.parse(yesterday)
+  const returnMugs = (returned: number, delayMs: number) => ({
+    at: start + delayMs,
+    change: { lines: [{ name: 'MUG', returned }], restock: false },
+  })
+
+  const lines = [{ name: 'CUP', title: 'Cup', price: 0, quantity: 1, returned: 1 }]
+  const replaces = { order: 7, items: [{ from: 7, sku: 'MUG', back: 1 }] }
+  const updatedAt = new Date(start + 60_000).toISOString()
+  cachedOrders.value = new Map([[8, createOrder({ number: 8, packed: true, lines, replaces, updatedAt })]])
+  const original = { packed: true, lines: [{ ...threeMugs, returned: 2 }] }
+
+  t.strictSame(tell(original, returnMugs(1, 0), returnMugs(2, 60_200)), ['1 × Mug returned', '1 × Cup returned'])
+  t.strictSame(
+    tell(original, returnMugs(1, 0), returnMugs(2, 3_600_000)),
+    ['1 × Cup returned', '1 × Mug returned'],
+    "a much later return has nothing to do with the replacement's last change",
+  )
+})

@@ -72,16 +72,22 @@ export function describeHistory(order: OrderDetails, history: readonly OrderHist
   return [...events, ...withdrawals]
 }
 
+/** Version 1.9 and some integrations record the original's return in a second request, which follows this closely. */
+const maxSecondRequestDelayMs = 5000
+
 /**
- * When a replacement is taken back, its original records the return at the same instant. Returns the units of that
- * entry, or 0 if the replacement's last change was something else.
+ * When a replacement is taken back, its original records the return at the same instant, or just after it. Returns the
+ * units of that entry, or 0 if the replacement's last change was something else.
  */
 function countLastReturn({ order, paidLine }: Item, history: readonly OrderHistoryEntry[]): number {
-  const [last, previous] = history.flatMap(({ at, change }) => {
+  const returns = history.flatMap(({ at, change }) => {
     const total = change?.lines?.find(({ name }) => name === paidLine.name)?.returned
-    return total === undefined || at > Date.parse(order.updatedAt ?? '') ? [] : { at, total }
+    return total === undefined ? [] : { delayMs: at - Date.parse(order.updatedAt ?? ''), total }
   })
-  return last?.at === Date.parse(order.updatedAt ?? '') ? last.total - (previous?.total ?? 0) : 0
+
+  const next = returns.findLast(({ delayMs }) => delayMs >= 0 && delayMs < maxSecondRequestDelayMs)
+  const previous = returns.find(({ delayMs }) => delayMs < 0)
+  return next ? next.total - (previous?.total ?? 0) : 0
 }
 
 /** The log counts them as returned, but these units were taken off the order before it shipped. */
