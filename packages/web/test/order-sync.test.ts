@@ -215,3 +215,15 @@ t.test('a practice sale that is voided elsewhere makes the reports start over, u
   await passTime(10_000)
   t.not(describePast(), before)
 })
+
+t.test('a voided practice sale is also noticed in a batch of events that is too large to apply', async t => {
+  const { shop } = openShop()
+  t.teardown(syncOrders())
+  await passTime(10_000)
+  const before = describePast()
+
+  const sales = Array.from({ length: 500 }, (_, index) => createOrder(index + 2))
+  shop.events.push(createOrder(1, { state: 'cancelled', data: { voided: 'practice sale' } }), ...sales)
+  await passTime(10_000)
+  t.not(describePast(), before)
+})

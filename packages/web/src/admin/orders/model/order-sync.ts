@@ -57,9 +57,8 @@ async function loadChanges({ position, index }: Cursor): Promise<Cursor | null> 
     if (error instanceof ApiRequestError && error.reason === 'INVALID') return null
     throw error
   })
+  if (events?.data.some(isVoidPracticeSale)) voidedSalesRevision.value++
   if (events === null || events.data.length === maxEventsPerSync) return null
-
-  if (events.data.some(isVoidPracticeSale)) voidedSalesRevision.value++
 
   const withoutBuyers = cacheOrderEvents(events.data.map(({ position: _, ...order }): OrderWithBuyer => order))
   const changedPages = new Set(changes.buyerPages)
