@@ -143,7 +143,7 @@ t.test("deploy units rejects values that a unit can't hold, before it writes any
 
 t.test("only the frontend gets the bucket's access key, from a private file", async t => {
   const directory = t.testdir({ units: {}, data: {} })
-  const env = { ...process.env, AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'se$ame' }
+  const env = { PATH: process.env.PATH, AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'se$ame' }
   t.intercept(process, 'env', { value: env })
   const printed = t.capture(console, 'log')
   const keyPath = join(directory, 'secrets-backup')
