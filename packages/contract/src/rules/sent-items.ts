@@ -35,7 +35,7 @@ export function listSentItems<Sender extends Order>(
   original: Sender,
   replacements: readonly Sender[],
 ): SentItem<Sender>[] {
-  const links = replacements.flatMap(listLinks)
+  const linksBySender = Map.groupBy(replacements.flatMap(listLinks), ({ from }) => from)
 
   return original.lines.flatMap(paidLine => {
     const follow = (
@@ -44,7 +44,7 @@ export function listSentItems<Sender extends Order>(
       link?: Link<Sender>,
       isRefundWaived = false,
     ): SentItem<Sender>[] => {
-      const next = links.filter(({ from, sku }) => from === order.number && sku === line.name)
+      const next = linksBySender.get(order.number)?.filter(({ sku }) => sku === line.name) ?? []
       const countReplaced = (afterReturn: boolean) =>
         next.reduce((sum, { wasReturned = false, sent }) => sum + (wasReturned === afterReturn ? sent : 0), 0)
 

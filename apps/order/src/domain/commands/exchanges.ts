@@ -21,8 +21,9 @@ export function traceItems(entries: readonly OrderEntry[]): TracedItem[] {
     if (!takesBack && entry !== entries.at(-1)) continue
 
     const [original, ...replacements] = orders.values()
+    const itemsByOrder = Map.groupBy(items, ({ order }) => order.number)
     items = listSentItems(original as LoggedOrder, replacements).map(item => {
-      const earlier = findItem(items, item.order.number, item.line.name)
+      const earlier = itemsByOrder.get(item.order.number)?.find(({ line }) => line.name === item.line.name)
       const isChanged = takesBack && item.order.number === entry.number
       const units = isChanged ? (entry.lines.find(({ name }) => name === item.line.name)?.stock ?? 0) : 0
       const restocked = (earlier?.restocked ?? 0) + units

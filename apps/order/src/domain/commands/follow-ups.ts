@@ -23,7 +23,8 @@ type ItemChange = { readonly before: TracedItem; readonly after: TracedItem }
  */
 export function planFollowUps(batch: Batch, { key, change }: ChangeCommand, order: LoggedOrder): ChangeCommand[] {
   const takesBack = change.state === 'cancelled' || change.lines?.[0]?.returned !== undefined
-  if (!takesBack || order.packed === undefined) return []
+  const mayNeedFollowUps = change.updateOriginal || change.restock !== false
+  if (!takesBack || !mayNeedFollowUps || order.packed === undefined) return []
 
   const entries = batch.listExchangeEntries(order.replaces?.order ?? order.number)
   const position = entries.findIndex(entry => entry.key === key)
