@@ -54,7 +54,7 @@ export async function waitForFrontend(
   const frontend = findStoppedFrontend(status)
   if (frontend === undefined) return status
 
-  // The trouble includes the count of crashes. If that hasn't risen, the frontend may only be slow to start.
+  // `trouble` contains the number of crashes, so the same text means no new crash. The frontend is just slow to start.
   if (frontend.state === 'starting' && frontend.trouble === frontendAtFirst.trouble) return status
   throw new ClusterError('WRONG_STATE', describeProcessProblem(frontend, status) as string)
 }

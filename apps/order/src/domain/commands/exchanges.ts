@@ -7,9 +7,8 @@ import type { Batch, OrderEntry } from './batch.ts'
 export type TracedItem = SentItem<LoggedOrder> & { restocked: number }
 
 /**
- * Lists the items as they are after these entries. Say that one M was returned, and later a replacement's L, which the
- * original doesn't count yet. `listSentItems` sees only the final orders, so it takes the two returns for one, and says
- * that the customer still has that M. Replaying the entries tells the two apart.
+ * Lists the items as they are after these entries. It replays them, because the final orders can hide a return: if an M
+ * is returned, and later a replacement's L, `listSentItems` mistakes the M's return for the record of the L's.
  */
 export function traceItems(entries: readonly OrderEntry[]): TracedItem[] {
   const orders = new Map<number, LoggedOrder>()
@@ -36,7 +35,7 @@ export function traceItems(entries: readonly OrderEntry[]): TracedItem[] {
   return items
 }
 
-/** The units that were taken back while the customer had them, which leaves out those that were replaced. */
+/** The units that really came back as this item. A return of units that were already replaced doesn't count. */
 export const countReceived = ({ takenBack, kept }: SentItem): number => takenBack + Math.min(0, kept)
 
 const findItem = (items: readonly TracedItem[], number: number, sku: string): TracedItem | undefined =>

@@ -51,8 +51,8 @@ function listKeptUnits(number: number, versions: readonly LoggedOrder[]): Exchan
   const original = orders.get(number)
   const items = original === undefined ? [] : listSentItems(original, [...orders.values()])
 
-  // When a replacement is taken back, the report goes on to count a return of the SKU that was paid for. So that SKU
-  // gets the unit back first, even if it was exchanged several times.
+  // The report counts a replacement's return against the SKU that was paid for, even after several exchanges. Credit
+  // that SKU here, so that the two cancel out.
   return items.flatMap(({ line, paidLine, kept, unrecorded }) => [
     { name: line.name, exchanged: kept },
     { name: paidLine.name, exchanged: unrecorded },

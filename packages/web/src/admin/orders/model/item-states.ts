@@ -28,7 +28,7 @@ export function describeReturnedItem({ order, line }: SentItem<OrderDetails>): s
   return isBack ? t('Already returned') : t('Replacement taken back')
 }
 
-/** Whether the order ended with a replacement that was never sent. Refunding that counts as a return. */
+/** Whether the order's only items are replacements that never shipped. The order records their refund as a return. */
 export function endedUnsent(order: OrderDetails): boolean {
   const states = getExchangedStates(order) ?? []
   const others = listUnits(states, 'waiting', 'kept', 'returned', 'exchanged')

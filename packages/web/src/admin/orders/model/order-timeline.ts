@@ -200,8 +200,8 @@ function describeReturns(
     for (const other of restock === false ? unnamed : []) {
       const { paidLine, line, order: replacement } = other.item
 
-      // An entry from before the replacement's last change may be a plain return, so the units of that last change
-      // are saved for their own entry.
+      // Reserve the units of the replacement's last return for that return's own entry, so that an earlier plain
+      // return can't take their name.
       const laterUnits = at < Date.parse(replacement.updatedAt ?? '') ? other.lastUnits : 0
       const share = Math.min(units, other.units - laterUnits)
       if (share <= 0 || paidLine.name !== name || Date.parse(replacement.createdAt ?? '') > at) continue

@@ -21,7 +21,7 @@ export const mayBeCountedShort = ({ quantity, onShelf, shortage, counts }: Produ
 
 const isOpen = (order: OrderDetails): boolean => order.packed === false || order.state === 'held'
 
-/** The order's products whose history has to be read. That includes those that haven't loaded, so nothing waits. */
+/** The order's products whose history must be read. One that hasn't loaded is included, so the dialog needn't wait. */
 export function listCountsToCheck(order: OrderDetails): Pick<Product, 'name' | 'corrections'>[] {
   if (!isOpen(order)) return []
 
