@@ -154,3 +154,11 @@ t.test('"Stock #" may hold item numbers, so another stock column gets a warning'
   )
   t.strictSame((await read('Stock;Name;Price;Current stock\n4;Mug;9;3')).warnings, [])
 })
+
+t.test('a count is proposed even if its heading resembles one that counts nothing', async t => {
+  for (const heading of split(`Store stock|In-store stock|Garden centre stock|Notre stock|Today's stock|Qty after restock
+    |Quantity No.|On hand number`)) {
+    const { stockHint } = await read(`Name;Price;${heading}\nMug;9;6`)
+    t.equal(stockHint?.split(';')[0], `the stock may be in "${heading}"`, heading)
+  }
+})

@@ -163,10 +163,16 @@ const contentsPattern = new RegExp(
     pagina`),
 )
 
-/** These name the stock but don't count it: an item's number, its place, a time span, or a rule for ordering. */
+const storedGoodsNoun = anyOf('stocks? inventory inventaire inventar(?:io)? bestands? lager voorraad estoque')
+
+/**
+ * These name the stock but don't count it: an item's number, its place, a time span, or a rule for ordering. A heading
+ * has lost its spaces here, so an unanchored `restock` would also match `Store stock`.
+ */
 const aboutStockPattern = new RegExp(
-  anyOf(`^(?:${stockNoun}|inventar)(?:no|nr|ref|num(?:m?ber|mer)?|location|bin|platz|ort|fach|locatie)$
-    ^(?:numero|emplacement|ubicacion)(?:de?|di)?invent restock days threshold turnover step$ increment limit$ discount`),
+  anyOf(`^${storedGoodsNoun}(?:no|nr|ref|num(?:m?ber|mer)?|location|bin|platz|ort|fach|locatie)$
+    ^(?:numero|emplacement|ubicacion)(?:de?|di)?invent ^restock ^days days$ threshold turnover step$ increment limit$
+    discount`),
 )
 
 /** Whether a heading in a product list speaks of stock. Such a list has many other numbers, such as a pack's size. */
