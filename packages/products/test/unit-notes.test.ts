@@ -82,3 +82,15 @@ t.test('a product that is sold by weight gets the note without a unit', async t 
     t.strictSame(await readUnitNotes(`Name;Price;${heading}\nMug;7;1`), [], heading)
   }
 })
+
+t.test('"per kg" is the unit of the price, even beside a size', async t => {
+  t.strictSame(await readUnitNotes('Name;Price;Size;Unit\nLinen;9;140;per metre\nPrawns;30;16;/kg\nOil;9;500;ml'), [
+    `${label}: "Linen" ("per metre"), "Prawns" ("/kg")`,
+  ])
+})
+
+t.test('a unit that only ends in "weight" gets no note', async t => {
+  t.strictSame(await readUnitNotes('Name;Price;Unit\nYarn;9;Skein, DK weight\nHam;4;Fixed weight\nBrie;9;By weight'), [
+    `${label}: "Brie" ("By weight")`,
+  ])
+})

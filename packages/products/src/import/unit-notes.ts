@@ -20,6 +20,7 @@ const amount = '(?:\\d[\\d.,]* ?)'
 const unit = `(?:${longUnit}|${shortUnit})\\b(?!['’])`
 
 const weightWord = anyOf('weight gewicht poids peso')
+const byWord = anyOf('by nach au por a op')
 
 /** `Price in pounds` and `Price (Ft)` name a currency, so these are units only after a word such as `per`. */
 const currencyLookalike = '(?:pound|libra|(?<!sq )ft)'
@@ -31,7 +32,11 @@ const headingPattern = new RegExp(
 )
 
 /** `500 g` and `Bottle (750 ml)` are the size of one item, but `1 kg` and `100 g` are usual measures for a price. */
-const cellPattern = new RegExp(`^\\D*(?:\\b|${per}${amount})${unit}|^(?:1|100|1000) ?${unit}\\.?$|\\b${weightWord}$`)
+const cellPattern = new RegExp(
+  `^\\D*(?:\\b|${per}${amount})${unit}|^(?:1|100|1000) ?${unit}\\.?$|(?:^|\\b${byWord} )${weightWord}$`,
+)
+
+const perPattern = new RegExp(per, 'i')
 
 const unitHeading = anyOf('units? einheit unite unidad unita unidade eenheid')
 
@@ -57,9 +62,7 @@ const sellingPattern = new RegExp(anyOf('pri pre[iczo] sale sell sold verk ven[d
 const sizePattern = new RegExp(`^${anyOf('size gro(?:ß|ss)e taille tamano formato tamanho maat')}$`)
 
 /** A heading over a yes or no, such as `Sold by weight`. */
-const byWeightPattern = new RegExp(
-  `^${anyOf('sold sell pri[cj] pre[iczo] verk ven[dt]')}\\w* ${anyOf('by nach au por a op')} ${weightWord}$`,
-)
+const byWeightPattern = new RegExp(`^${anyOf('sold sell pri[cj] pre[iczo] verk ven[dt]')}\\w* ${byWord} ${weightWord}$`)
 
 export function findUnitNotes(table: ProductTable, rows: readonly SelectedRow[]): ImportNote[] {
   const { headers, columns } = table
@@ -85,10 +88,13 @@ function createUnitReader(headers: readonly string[], column: number): UnitReade
   if (byWeightPattern.test(toWords(heading))) return getCell => (yesPattern.test(getCell(column)) ? heading : '')
   if (!isUnitColumn(headers, column)) return null
 
-  // The unit belongs to the size in `500,ml`, but not in `Large,kg`.
+  // The unit belongs to the size in `500,ml`, but not in `Large,kg` or `140,per m`.
   const followsSize =
     sizePattern.test(normalizeHeader(headers[column - 1] ?? '')) && !sellingPattern.test(normalizeHeader(heading))
-  return getCell => (followsSize && /^[\d.,]+$/.test(getCell(column - 1)) ? '' : getCell(column))
+  return getCell => {
+    const cell = getCell(column)
+    return followsSize && /^[\d.,]+$/.test(getCell(column - 1)) && !perPattern.test(cell) ? '' : cell
+  }
 }
 
 function isUnitColumn(headers: readonly string[], column: number): boolean {
