@@ -167,3 +167,19 @@ t.test("a return that the original records in a second request keeps the replace
     "a much later return has nothing to do with the replacement's last change",
   )
 })
+
+t.test("a restocked return just after the old item arrives doesn't take the replacement's name away", async t => {
+  t.teardown(() => (cachedOrders.value = new Map()))
+  const start = Date.parse(yesterday)
+  const lines = [{ name: 'CUP', title: 'Cup', price: 0, quantity: 1, returned: 1 }]
+  const replaces = { order: 7, items: [{ from: 7, sku: 'MUG', back: 1 }] }
+  const updatedAt = new Date(start + 60_000).toISOString()
+  cachedOrders.value = new Map([[8, createOrder({ number: 8, packed: true, lines, replaces, updatedAt })]])
+
+  const texts = tell(
+    { packed: true, lines: [{ ...threeMugs, returned: 2 }] },
+    { at: start, change: { lines: [{ name: 'MUG', returned: 1 }], restock: false } },
+    { at: start + 60_200, change: { lines: [{ name: 'MUG', returned: 2 }] } },
+  )
+  t.strictSame(texts, ['1 × Cup returned', '1 × Mug returned and restocked'])
+})

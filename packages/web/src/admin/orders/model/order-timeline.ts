@@ -82,12 +82,13 @@ const maxSecondRequestDelayMs = 5000
 function countLastReturn({ order, paidLine }: Item, history: readonly OrderHistoryEntry[]): number {
   const returns = history.flatMap(({ at, change }) => {
     const total = change?.lines?.find(({ name }) => name === paidLine.name)?.returned
-    return total === undefined ? [] : { delayMs: at - Date.parse(order.updatedAt ?? ''), total }
+    const delayMs = at - Date.parse(order.updatedAt ?? '')
+    return total === undefined ? [] : { delayMs, total, restock: change?.restock }
   })
 
   const next = returns.findLast(({ delayMs }) => delayMs >= 0 && delayMs < maxSecondRequestDelayMs)
   const previous = returns.find(({ delayMs }) => delayMs < 0)
-  return next ? next.total - (previous?.total ?? 0) : 0
+  return next?.restock === false ? next.total - (previous?.total ?? 0) : 0
 }
 
 /** The log counts them as returned, but these units were taken off the order before it shipped. */
