@@ -72,7 +72,8 @@ t.test("a unit beside a size is the size's only if that is a number", async t =>
 })
 
 t.test('a product that is sold by weight gets the note without a unit', async t => {
-  for (const heading of split('Sold by weight|Priced by weight|Verkauf nach Gewicht|Vendu au poids|Vendido por peso')) {
+  for (const heading of split(`Sold by weight|Sold by weight?|Priced by weight (Y/N)|Verkauf nach Gewicht|Vendu au poids
+    |Vendido por peso`)) {
     const notes = await readUnitNotes(`Name;Price;${heading}\nBrie;9;Y\nMug;7;N\nCap;5;`)
     t.strictSame(notes, [`${label}: "Brie" ("${heading}")`], heading)
   }

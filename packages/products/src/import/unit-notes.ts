@@ -20,7 +20,7 @@ const amount = '(?:\\d[\\d.,]* ?)'
 const unit = `(?:${longUnit}|${shortUnit})\\b(?!['’])`
 
 const weightWord = anyOf('weight gewicht poids peso')
-const byWord = anyOf('by nach au por a op')
+const byWeight = `\\b${anyOf('by nach au por a op')} ${weightWord}\\b`
 
 /** `Price in pounds` and `Price (Ft)` name a currency, so these are units only after a word such as `per`. */
 const currencyLookalike = '(?:pound|libra|(?<!sq )ft)'
@@ -33,7 +33,7 @@ const headingPattern = new RegExp(
 
 /** `500 g` and `Bottle (750 ml)` are the size of one item, but `1 kg` and `100 g` are usual measures for a price. */
 const cellPattern = new RegExp(
-  `^\\D*(?:\\b|${per}${amount})${unit}|^(?:1|100|1000) ?${unit}\\.?$|(?:^|\\b${byWord} )${weightWord}$`,
+  `^\\D*(?:\\b|${per}${amount})${unit}|^(?:1|100|1000) ?${unit}\\.?$|^${weightWord}$|${byWeight}`,
 )
 
 const perPattern = new RegExp(per, 'i')
@@ -62,7 +62,7 @@ const sellingPattern = new RegExp(anyOf('pri pre[iczo] sale sell sold verk ven[d
 const sizePattern = new RegExp(`^${anyOf('size gro(?:ß|ss)e taille tamano formato tamanho maat')}$`)
 
 /** A heading over a yes or no, such as `Sold by weight`. */
-const byWeightPattern = new RegExp(`^${anyOf('sold sell pri[cj] pre[iczo] verk ven[dt]')}\\w* ${byWord} ${weightWord}$`)
+const byWeightPattern = new RegExp(`^${anyOf('sold sell pri[cj] pre[iczo] verk ven[dt]')}\\w* ${byWeight}`)
 
 export function findUnitNotes(table: ProductTable, rows: readonly SelectedRow[]): ImportNote[] {
   const { headers, columns } = table
