@@ -8,7 +8,7 @@ export type TracedItem = SentItem<LoggedOrder> & { restocked: number }
 
 /**
  * Lists the items as they are after these entries. It replays them, because the final orders can hide a return: if an M
- * is returned, and later a replacement's L, `listSentItems` mistakes the M's return for the record of the L's.
+ * is returned, and later a replacement's L, `listSentItems` counts the two as one return.
  */
 export function traceItems(entries: readonly OrderEntry[]): TracedItem[] {
   const orders = new Map<number, LoggedOrder>()

@@ -73,7 +73,7 @@ function planRefundDue(changes: readonly ItemChange[]): FollowUp[] {
   return originalChanges.map(change => ({ number: original.number, change }))
 }
 
-/** A return of an old item that is still away means that it has arrived, so its replacement marks it as back. */
+/** Restocking an old item that is still away means that it has arrived, so its replacement marks it as back. */
 function planOldItemsBack(changes: readonly ItemChange[], entry: OrderEntry): FollowUp[] {
   const items = changes.map(({ after }) => after)
   const totalsByOrder = new Map<number, number[]>()
