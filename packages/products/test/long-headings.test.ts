@@ -136,7 +136,8 @@ t.test('in a file with prices, only a heading that speaks of stock is proposed',
 t.test("a heading that names the stock but doesn't count it isn't proposed", async t => {
   for (const heading of split(`Stock number|Stock No.|Inventory ref|Inventarnummer|Lagerplatz|Lagerort|Stock location
     |Numéro d'inventaire|Número de inventario|Voorraadlocatie|Days in stock|Restock level|Stock threshold
-    |Stock turnover|Quantity step|Qty increment|Quantity limit|Qty discount`)) {
+    |Stock turnover|Quantity step|Qty increment|Quantity limit|Qty discount|Qty to restock|Suggested restock quantity
+    |Stock days left|Inventory days on hand`)) {
     t.equal((await read(`Name;Price;${heading}\nMug;9;6`)).stockHint, null, heading)
   }
 

@@ -95,3 +95,8 @@ t.test('a unit that only ends in "weight" gets no note', async t => {
     `${label}: "Brie" ("By weight")`,
   ])
 })
+
+t.test('"ml/bottle" beside a size belongs to the size, but "€/kg" to the price', async t => {
+  const rows = 'Oil;9;500;ml/bottle\nTea;4;50;g per pack\nPrawns;30;16;€/kg'
+  t.strictSame(await readUnitNotes(`Name;Price;Size;Unit\n${rows}`), [`${label}: "Prawns" ("€/kg")`])
+})

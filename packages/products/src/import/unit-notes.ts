@@ -36,7 +36,7 @@ const cellPattern = new RegExp(
   `^\\D*(?:\\b|${per}${amount})${unit}|^(?:1|100|1000) ?${unit}\\.?$|^${weightWord}$|${byWeight}`,
 )
 
-const perPattern = new RegExp(per, 'i')
+const perPattern = new RegExp(`^[€$£]? ?${per}`, 'i')
 
 const unitHeading = anyOf('units? einheit unite unidad unita unidade eenheid')
 

@@ -171,8 +171,8 @@ const storedGoodsNoun = anyOf('stocks? inventory inventaire inventar(?:io)? best
  */
 const aboutStockPattern = new RegExp(
   anyOf(`^${storedGoodsNoun}(?:no|nr|ref|num(?:m?ber|mer)?|location|bin|platz|ort|fach|locatie)$
-    ^(?:numero|emplacement|ubicacion)(?:de?|di)?invent ^restock ^days days$ threshold turnover step$ increment limit$
-    discount`),
+    ^(?:numero|emplacement|ubicacion)(?:de?|di)?invent (?:^|(?<!s)to|suggested|recommended)restock ^days
+    days(?:$|left|onhand) threshold turnover step$ increment limit$ discount`),
 )
 
 /** Whether a heading in a product list speaks of stock. Such a list has many other numbers, such as a pack's size. */
