@@ -28,7 +28,7 @@ export function describeReturnedItem({ order, line }: SentItem<OrderDetails>): s
   return isBack ? t('Already returned') : t('Replacement taken back')
 }
 
-/** Whether the order ended with a replacement that never shipped, and nothing else was kept or came back. */
+/** Whether a replacement never shipped, and no unit is waiting, kept, or back. */
 export function endedUnsent(order: OrderDetails): boolean {
   const states = getExchangedStates(order) ?? []
   const others = listUnits(states, 'waiting', 'kept', 'returned', 'exchanged')
