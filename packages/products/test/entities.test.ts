@@ -47,3 +47,58 @@ t.test("a product that an older release left encoded isn't added a second time",
     { name: 'AC/DC', price: 8, quantity: 5 },
   ])
 })
+
+/** Plans an import into the shop that 1.9 made from `first`. The placeholder `ENCODED` keeps the entity as it was. */
+async function planAfterOlderImport(first: string, next: string, { isArchived = false } = {}) {
+  const read = async (text: string) => readProducts(await openProductFile(Buffer.from(text), 'list.csv'))
+  const firstFile = await read(first.replaceAll('&#x2F;', 'ENCODED'))
+  const shop = JSON.parse(JSON.stringify(firstFile).replaceAll('ENCODED', '&#x2F;'))
+  const shopListings = shop.listings.map(listing => ({ ...listing, id: listing.handle, images: [] }))
+
+  const { products, listings } = await read(next)
+  return isArchived
+    ? planImport(products, [], { fileListings: listings, archivedProducts: shop.products })
+    : planImport(products, shop.products, { fileListings: listings, shopListings })
+}
+
+t.test('an archived product with an encoded name is restored with the stock that it had', async t => {
+  const header = 'Name,Price,Stock,Description'
+  const plan = await planAfterOlderImport(`${header}\nA&#x2F;B,9,1,`, `${header}\nA&#x2F;B,9,5,Live`, {
+    isArchived: true,
+  })
+
+  t.strictSame(plan.changes, [{ name: 'A&#x2F;B', price: 9, quantity: 5 }])
+  t.match(plan.lines[0], /^restored, keeping the old stock .*: "A\/B" 1$/)
+  t.strictSame(
+    plan.listings.flatMap(({ variants }) => variants.map(({ name }) => name)),
+    ['A&#x2F;B'],
+  )
+})
+
+t.test("an archived product with an encoded name doesn't displace one with the file's name or title", async t => {
+  const encoded = { name: 'A&#x2F;B', price: 9, quantity: 1 }
+  const file = [{ name: 'A/B', price: 8 }]
+
+  const active = [{ name: 'LP', title: 'A/B', price: 9, quantity: 1 }]
+  t.strictSame(planImport(file, active, { archivedProducts: [encoded] }).changes, [{ name: 'LP', price: 8 }])
+  t.strictSame(planImport(file, [], { archivedProducts: [{ ...encoded, name: 'A/B' }, encoded] }).changes, file)
+})
+
+t.test('products with the same encoded title keep their prices if the rows change places', async t => {
+  for (const [header, cheap, dear] of [
+    ['ID,Name,Price,Stock', '41,A&#x2F;B,9,5', '42,A&#x2F;B,19,7'],
+    ['Handle,Title,Variant Price,Variant Inventory Qty', 'cd,A&#x2F;B,9,5', 'lp,A&#x2F;B,19,7'],
+  ]) {
+    const { changes } = await planAfterOlderImport(`${header}\n${cheap}\n${dear}`, `${header}\n${dear}\n${cheap}`)
+    t.strictSame(
+      changes.filter(({ price, quantity, sku }) => price ?? quantity ?? sku),
+      [],
+      header,
+    )
+  }
+})
+
+t.test('a product with an encoded name is found after it got a SKU and another title', async t => {
+  const shop = [{ name: 'A&#x2F;B', sku: 'S7', title: 'A/B (LP)', price: 9, quantity: 5 }]
+  t.strictSame(planImport([{ name: 'A/B', price: 8, quantity: 5 }], shop, {}).changes, [{ name: 'A&#x2F;B', price: 8 }])
+})

@@ -23,17 +23,28 @@ export function escapeHtmlEntities(text: string): string {
   return text.replace(entityPattern, entity => `&amp;${entity.slice(1)}`)
 }
 
+/** Returns the name that today's import gives a product whose name an older release left encoded. */
+export const decodeProductName = (name: string): string => normalizeProductName(decodeHtmlEntities(name))
+
 /**
- * Releases before 1.10 left some entities encoded, so the file's `AC/DC` may be the shop's `AC&#x2F;DC`. Adding it as a
- * new product would put its stock on sale twice.
+ * Indexes the shop's still-encoded products by their decoded names and SKUs. Releases before 1.10 left some entities
+ * encoded, so the file's `AC/DC` may be the shop's `AC&#x2F;DC`, and adding it would put its stock on sale twice. A
+ * product that the file names exactly is left out, because it belongs to that row.
  */
 export function indexByDecodedName<Product extends { name: string; sku?: string | undefined }>(
   shopProducts: Iterable<Product>,
   fileProducts: readonly { name: string }[],
 ): Map<string, Product> {
   const fileNames = new Set(fileProducts.map(({ name }) => name))
-  const encoded = [...shopProducts].filter(({ name, sku = name }) => sku.includes('&#') && !fileNames.has(sku))
-  return new Map(
-    encoded.map(product => [normalizeProductName(decodeHtmlEntities(product.sku ?? product.name)), product]),
-  )
+  const index = new Map<string, Product>()
+  for (const product of shopProducts) {
+    const { name, sku = name } = product
+    if (fileNames.has(name) || fileNames.has(sku)) continue
+
+    for (const text of [name, sku]) {
+      if (text.includes('&#')) index.set(decodeProductName(text), product)
+    }
+  }
+
+  return index
 }

@@ -1,0 +1,49 @@
+/** Finds products whose names contain HTML entities, such as `&#x2F;`, that releases before 1.10 didn't decode. */
+import { decodeProductName, indexByDecodedName } from '@bazaar/contract/rules/html-entities'
+import { normalizeProductName } from '@bazaar/contract/rules/product-name'
+import type { ShopListing, ShopProduct } from '../model/types.ts'
+
+type Named = { name: string }
+
+/** Returns the shop as today's import would have named it. A name that the file has in encoded form stays as it is. */
+export function decodeShop(
+  products: readonly ShopProduct[],
+  listings: readonly ShopListing[],
+  fileProducts: readonly Named[],
+): { products: ShopProduct[]; listings: ShopListing[] } {
+  const fileNames = new Set(fileProducts.map(({ name }) => name))
+  const isEncoded = ({ name }: Named) => name.includes('&#') && !fileNames.has(name)
+
+  const decodeProduct = (product: ShopProduct): ShopProduct => ({ ...product, name: decodeProductName(product.name) })
+  const decodeListing = (listing: ShopListing): ShopListing => ({
+    ...listing,
+    title: decodeProductName(listing.title),
+    variants: listing.variants.map(variant =>
+      isEncoded(variant)
+        ? { ...variant, name: decodeProductName(variant.name), values: variant.values.map(decodeProductName) }
+        : variant,
+    ),
+  })
+
+  return {
+    products: products.map(product => (isEncoded(product) ? decodeProduct(product) : product)),
+    listings: listings.map(listing => (listing.variants.some(isEncoded) ? decodeListing(listing) : listing)),
+  }
+}
+
+/** Returns the encoded names of the archived products that the file restores, by their names in the file. */
+export function findArchivedNames(
+  archivedProducts: readonly ShopProduct[],
+  newProducts: readonly Named[],
+): Map<string, string> {
+  const exactNames = new Set(archivedProducts.map(({ name }) => normalizeProductName(name)))
+  const byDecodedName = indexByDecodedName(archivedProducts, newProducts)
+
+  const names = new Map<string, string>()
+  for (const { name } of newProducts) {
+    const archived = byDecodedName.get(name)
+    if (archived !== undefined && !exactNames.has(name)) names.set(name, normalizeProductName(archived.name))
+  }
+
+  return names
+}
