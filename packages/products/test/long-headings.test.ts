@@ -124,7 +124,7 @@ t.test('in a file with prices, only a heading that speaks of stock is proposed',
 
   for (const heading of split(`Count|Remaining|Available|Boxes in stock|Qty Leeds|Bestand Köln|Gezählt|Stock Lyon
     |Disponible|Giacenza Roma|Estoque Porto|Voorraad Gent|Qty Charlotte|Qty Internet|Units in warehouse|On shelf
-    |Left in shop`)) {
+    |Left in shop|Anz.|Stck|Cant.|Quant.|Qnty|Inv.|Dispo`)) {
     const { stockHint } = await read(`Name;Price;UOM_Count;${heading}\nMug;9;6;7`)
     t.equal(stockHint?.split(';')[0], `the stock may be in "${heading}"`, heading)
   }

@@ -12,7 +12,7 @@ const longUnit = anyOf(`(?:[kcq]h?u?ilo|[ck]enti|zenti|mill?i|quadrat|kubik|lauf
   kgs? lbs? pounds? ounces? oz yards? yds? foot feet ft sqft sqm inch(?:es)? gallons? tonnes? tons? pfund libras? onzas?
   etto cm mm ml cl ltr? mtr? lfm qm m[23]`)
 
-/** These letters are also sizes and articles, so in a heading they count only after a word such as `per`. */
+/** These letters are also sizes and articles, so in a heading they count only after `per`, an amount, or a bracket. */
 const shortUnit = anyOf('g gr m l')
 
 const per = `(?:/|\\b${anyOf('per pro je par por au al le el il')} ) ?`
@@ -61,7 +61,7 @@ const sellingPattern = new RegExp(anyOf('pri pre[iczo] sale sell sold verk ven[d
 
 const sizePattern = new RegExp(`^${anyOf('size gro(?:ß|ss)e taille tamano formato tamanho maat')}$`)
 
-/** A heading over a yes or no, such as `Sold by weight`. */
+/** The heading of a yes/no column, such as `Sold by weight`. */
 const byWeightPattern = new RegExp(`^${anyOf('sold sell pri[cj] pre[iczo] verk ven[dt]')}\\w* ${byWeight}`)
 
 export function findUnitNotes(table: ProductTable, rows: readonly SelectedRow[]): ImportNote[] {

@@ -74,8 +74,8 @@ export function noteUnusedColumns(
 }
 
 /**
- * An owner may choose the column of a sale's dates before that of its price. It has no effect yet, but keeps its role,
- * because the choice would otherwise seem to have failed.
+ * Gives unused columns the role `not used`, except those that the owner has just chosen. A sale's dates, for example,
+ * have no effect until its price is chosen too, and resetting them would look like a failure.
  */
 export function markUnusedColumns(
   { headers, fileColumns }: ProductTable,
@@ -123,7 +123,7 @@ function hasEffect(field: ProductField, table: ProductTable, rows: readonly Sele
   }
 }
 
-/** Whether two rows have the same title, and only an ID can keep them from being one product or one variant. */
+/** Whether two rows share a title, so that only their IDs tell them apart. */
 function hasNamesakes(rows: readonly SelectedRow[]): boolean {
   const titles = rows
     .filter(({ row }) => row.get('sku') === '' || getRowValues(row).length > 0)
@@ -132,8 +132,8 @@ function hasNamesakes(rows: readonly SelectedRow[]): boolean {
 }
 
 /**
- * WooCommerce and SumUp link variations to their products by ID, which fails if the ID becomes the SKU. If two rows
- * have the same title, an earlier import may have named a product `Mug - 2`, and the SKU `2` wouldn't find it.
+ * Whether it's safe to advise making the ID the SKU. It isn't for WooCommerce and SumUp, which link variations by ID,
+ * or if titles repeat, because the SKU `2` wouldn't find a product that was imported as `Mug - 2`.
  */
 function couldIdsBeSkus(table: ProductTable, rows: readonly SelectedRow[]): boolean {
   if (table.columns.id.length === 0 || table.isStockCount || table.isFromWooCommerce || table.isFromSumUp) return false

@@ -147,10 +147,10 @@ export function pickLikelyHeadings(field: 'price' | 'quantity', headings: readon
 /** These say that a number is stock, whatever else the heading says, as in `Stock Leeds` and `Boxes on hand`. */
 const plainStockPattern = new RegExp(
   anyOf(`stock invent onhand bestand lager vorrat existencia giacenz scort magazzino estoque voorraad avail verfugbar
-    disponi beschikba in(?:warehouse|store|shop) onshelf ^[qs]oh$`),
+    disponi beschikba in(?:warehouse|store|shop) onshelf ^(?:[qs]oh|anz|stck|cant|quant|qnty|inv|dispo)$`),
 )
 
-/** These may count anything, so the heading's other words must be about stock too, unlike in `Thread count`. */
+/** These mean stock only if the heading's other words are about stock too: `Total count`, but not `Thread count`. */
 const bareCountPattern = new RegExp(
   `^${stockWord}*${anyOf(`count units pcs pieces remaining left balance stuck stk vorhanden unites restante? unidades
     pezzi saldo stuks aanwezig`)}${stockWord}*$`,
@@ -166,8 +166,8 @@ const contentsPattern = new RegExp(
 const storedGoodsNoun = anyOf('stocks? inventory inventaire inventar(?:io)? bestands? lager voorraad estoque')
 
 /**
- * These name the stock but don't count it: an item's number, its place, a time span, or a rule for ordering. A heading
- * has lost its spaces here, so an unanchored `restock` would also match `Store stock`.
+ * These name the stock but don't count it: an item's number, its place, a time span, or a rule for ordering. Headings
+ * are matched without spaces, so `restock` and `days` are anchored, or they'd match `Store stock` and `Today's stock`.
  */
 const aboutStockPattern = new RegExp(
   anyOf(`^${storedGoodsNoun}(?:no|nr|ref|num(?:m?ber|mer)?|location|bin|platz|ort|fach|locatie)$
