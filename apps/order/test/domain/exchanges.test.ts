@@ -156,6 +156,31 @@ t.test('of two replacements for one item in the same batch, the second is refuse
   t.strictSame(readFigures(), ['5/4/4', 0])
 })
 
+t.test("a batch of returns reads and replays a sale's earlier entries only once", async t => {
+  const { execute, replace, change, ledger, readFigures } = await sellShirts({ quantity: 5 })
+  for (let count = 0; count < 5; count++) await replace({}, shipped, oldIsBack)
+  await change(2, inOneRequest(returnOf('L')))
+
+  // Each replay looks at the `change` of the first replacement's first entry.
+  const readEntries = ledger.readReplacementEntries.bind(ledger)
+  async function countLooks(...numbers: number[]) {
+    let count = 0
+    ledger.readReplacementEntries = original => {
+      const entries = readEntries(original)
+      const first = entries.find(({ number, before }) => number === 2 && before === undefined)
+      Object.defineProperty(first, 'change', { get: () => void count++ })
+      return entries
+    }
+    await execute(...numbers.map(number => toCommand(number, inOneRequest(returnOf('L')), `return-${number}`)))
+    return count
+  }
+
+  const forOneReturn = await countLooks(3)
+  t.ok(forOneReturn > 0)
+  t.equal(await countLooks(4, 5, 6), forOneReturn)
+  t.strictSame(readFigures(), ['5/5/5', 150])
+})
+
 t.test('a replacement names an item that was sent, and a retry of it still succeeds', async t => {
   const { run } = await sellShirts()
   const { error } = await run(createReplacement('a', { sku: 'S' }))

@@ -7,14 +7,22 @@ import type { Batch, OrderEntry } from './batch.ts'
 export type TracedItem = SentItem<LoggedOrder> & { restocked: number }
 
 /**
+ * The state after each return or cancellation that was replayed. A batch reuses its entry objects, so its commands
+ * continue from here. Replaying a large sale for each of them would block the leader until it loses its leadership.
+ */
+const checkpoints = new WeakMap<OrderEntry, { orders: ReadonlyMap<number, LoggedOrder>; items: TracedItem[] }>()
+
+/**
  * Lists the items as they are after these entries. It replays them, because the final orders can hide a return: if an M
  * is returned, and later a replacement's L, `listSentItems` counts the two as one return.
  */
 export function traceItems(entries: readonly OrderEntry[]): TracedItem[] {
-  const orders = new Map<number, LoggedOrder>()
-  let items: TracedItem[] = []
+  const position = entries.findLastIndex(entry => checkpoints.has(entry))
+  const checkpoint = position < 0 ? undefined : checkpoints.get(entries[position] as OrderEntry)
+  const orders = new Map(checkpoint?.orders)
+  let items = checkpoint?.items ?? []
 
-  for (const entry of entries) {
+  for (const entry of entries.slice(position + 1)) {
     orders.set(entry.number, toLoggedOrder(entry) as LoggedOrder)
     const takesBack = entry.returned > 0 || entry.change?.state === 'cancelled'
     if (!takesBack && entry !== entries.at(-1)) continue
@@ -31,11 +39,12 @@ export function traceItems(entries: readonly OrderEntry[]): TracedItem[] {
       const overlooked = Math.max(0, (earlier ? countReceived(earlier) : 0) + units - item.takenBack)
       return { ...item, takenBack: item.takenBack + overlooked, kept: item.kept - overlooked, restocked }
     })
+    if (takesBack) checkpoints.set(entry, { orders: new Map(orders), items })
   }
   return items
 }
 
-/** The units that really came back as this item. A return of units that were already replaced doesn't count. */
+/** The returned units, without those that had already been replaced. */
 export const countReceived = ({ takenBack, kept }: SentItem): number => takenBack + Math.min(0, kept)
 
 const findItem = (items: readonly TracedItem[], number: number, sku: string): TracedItem | undefined =>
@@ -73,8 +82,8 @@ export function limitRestocking(batch: Batch, previous: LoggedOrder, event: Orde
 }
 
 /**
- * How many of a replacement's old units of this SKU can still be restocked. If a client returned them on the order that
- * sent them while they were away, version 1.9 has restocked them already.
+ * How many of a replacement's old units of this SKU can still be restocked. Version 1.9 restocked a unit that was away
+ * when it was returned on the order that sent it, so those units are left out.
  */
 function countOldUnitsLeft(items: TracedItem[], replacement: LoggedOrder, totals: number[], sku: string): number {
   const changed = replacement.replaces?.items.filter((old, index) => old.sku === sku && (totals[index] ?? 0) > old.back)
