@@ -30,6 +30,7 @@ const createOrder = (number: number, details: object = {}) =>
 function openShop(orders: { number: number }[] = []) {
   const shop = {
     index: 1000,
+    isIdle: false,
     events: [] as object[],
     buyerPages: [] as number[],
     listLoads: 0,
@@ -42,9 +43,11 @@ function openShop(orders: { number: number }[] = []) {
     const { pathname, searchParams } = new URL(String(url), location.href)
     const limit = Number(searchParams.get('limit'))
     if (pathname === '/north/events') return new Response(stream.readable)
+    if (pathname === '/north/events/orders' && limit === 0) shop.events.length = 0
     if (pathname === '/north/events/orders') return Response.json({ data: shop.events.splice(0, limit), next: 1 })
     if (pathname === '/north/page/changes') {
-      return Response.json({ data: { index: ++shop.index, history: 0, restores: 1, buyerPages: shop.buyerPages } })
+      if (!shop.isIdle) shop.index++
+      return Response.json({ data: { index: shop.index, history: 0, restores: 1, buyerPages: shop.buyerPages } })
     }
 
     if (searchParams.has('awaitingReturn')) {
@@ -216,14 +219,25 @@ t.test('a practice sale that is voided elsewhere makes the reports start over, u
   t.not(describePast(), before)
 })
 
-t.test('a voided practice sale is also noticed in a batch of events that is too large to apply', async t => {
+t.test('after skipped events, which may have voided a sale, the reports start over once the rush ends', async t => {
   const { shop } = openShop()
   t.teardown(syncOrders())
   await passTime(10_000)
   const before = describePast()
 
   const sales = Array.from({ length: 500 }, (_, index) => createOrder(index + 2))
-  shop.events.push(createOrder(1, { state: 'cancelled', data: { voided: 'practice sale' } }), ...sales)
-  await passTime(10_000)
-  t.not(describePast(), before)
+  for (let round = 0; round < 60; round++) {
+    shop.events.push(...sales)
+    await passTime(1000)
+  }
+  t.equal(describePast(), before, 'not during the rush')
+
+  shop.isIdle = true
+  await passTime(60_000)
+  const after = describePast()
+  t.not(after, before)
+
+  shop.isIdle = false
+  await passTime(60_000)
+  t.equal(describePast(), after, 'only once')
 })

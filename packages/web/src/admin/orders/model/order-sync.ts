@@ -25,7 +25,12 @@ const listReloadPauseMs = 15_000
  * Where the next sync continues. `position` is the last order event that the cache has seen. Changing a buyer or a note
  * causes no order event, so `index` is the last log entry that was checked for those changes.
  */
-type Cursor = { position: number; index: number }
+type Cursor = {
+  position: number
+  index: number
+  /** A skipped event may have voided a sale. The reports then start over, but not until the shop is quieter. */
+  hasSkippedEvents?: boolean
+}
 
 /** Returns a function that stops it. */
 export function syncOrders(): () => void {
@@ -35,12 +40,15 @@ export function syncOrders(): () => void {
   return reloadOnChange(minSyncIntervalMs, async () => {
     const isFirstLoad = cursor === null
     const advanced = cursor && (await loadChanges(cursor))
-    cursor = advanced ?? (await loadLists())
+    cursor = advanced ?? { ...(await loadLists()), hasSkippedEvents: !isFirstLoad }
 
     // During an upgrade, the leader may not have this list yet. Everything else works without it.
     if (advanced === null || !hasAwaitedReturns)
       hasAwaitedReturns = (await catchApiError(loadOrdersAwaitingReturn)) === null
-    if (advanced === null && !isFirstLoad) await delay(listReloadPauseMs)
+    if (!cursor.hasSkippedEvents) return true
+
+    await delay(listReloadPauseMs)
+    return false
   })
 }
 
@@ -51,14 +59,15 @@ async function loadLists(): Promise<Cursor> {
 }
 
 /** Returns null if there are too many changes, or if the server doesn't know the cursor. */
-async function loadChanges({ position, index }: Cursor): Promise<Cursor | null> {
+async function loadChanges({ position, index, hasSkippedEvents }: Cursor): Promise<Cursor | null> {
   const { data: changes } = await apiGet(`/page/changes?after=${index}`)
   const events = await apiGet(`/events/orders?after=${position}&limit=${maxEventsPerSync}`).catch(error => {
     if (error instanceof ApiRequestError && error.reason === 'INVALID') return null
     throw error
   })
-  if (events?.data.some(isVoidPracticeSale)) voidedSalesRevision.value++
   if (events === null || events.data.length === maxEventsPerSync) return null
+
+  if (hasSkippedEvents || events.data.some(isVoidPracticeSale)) voidedSalesRevision.value++
 
   const withoutBuyers = cacheOrderEvents(events.data.map(({ position: _, ...order }): OrderWithBuyer => order))
   const changedPages = new Set(changes.buyerPages)
