@@ -116,6 +116,21 @@ t.test('only items that the customer has can be replaced, by items that can be s
   t.strictSame(await readFigures(), figures('5/2/4', 0, '3/0', 0))
 })
 
+t.test("a replacement by SKU doesn't need the catalog, even if some products aren't shipped", async t => {
+  const { number, line } = await sell()
+  const variants = [{ name: (await shop.addProduct()).name, values: [] }]
+  await shop.requestOrThrow('POST', '/listings', { title: 'Download', delivery: 'none', variants })
+
+  const { processes } = JSON.parse(await shop.runOrThrow('status', '--json'))
+  const { pid } = processes.find(({ name }) => name === 'catalog-1')
+  process.kill(pid, 'SIGSTOP')
+  try {
+    t.equal((await tryReplace(number, [line])).status, 200)
+  } finally {
+    process.kill(pid, 'SIGCONT')
+  }
+})
+
 t.test('only a sale that was shipped to an address can be replaced', async t => {
   const [pickup, unshipped, erased, replaced] = [
     await sell({ delivery: 'Pickup' }),

@@ -21,6 +21,8 @@ export interface StoreHooks {
   /** The listings' tax codes, by SKU. */
   readTaxCodes?(): Promise<ReadonlyMap<string, string>>
   readSkusWithoutShipping?(): Promise<readonly string[]>
+  /** Whether any listing has this SKU. This doesn't need the catalog. */
+  hasSku?(name: string): boolean
   /** Runs `markAsPaid` for staff, and closes the order's checkout if that succeeds. */
   withManualPayment?<Result>(number: number, markAsPaid: () => Promise<Result>): Promise<Result>
   /** Tests the Stripe API key for someone who looks at the alerts. */

@@ -89,6 +89,7 @@ function createStoreFeature(core: FeatureContext, options: StoreOptions): Featur
       },
       readTaxCodes: () => listings.readTaxCodes(),
       readSkusWithoutShipping: () => listings.readSkusWithoutShipping(),
+      hasSku: name => listings.directory.index.findBySku(name) !== undefined,
       withManualPayment: (number, markAsPaid) => payments.withManualPayment(number, markAsPaid),
       async checkConnection(timeoutMs) {
         if (store.exists && stripeChecks.observeRequest(Date.now())) await payments.checkConnection(timeoutMs)

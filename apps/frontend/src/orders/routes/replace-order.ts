@@ -64,8 +64,8 @@ async function assertReplaceable(number: number, lines: Lines, { queries, buyers
 
   const withoutShipping = (await store.readSkusWithoutShipping?.()) ?? []
   for (const { name, sku } of withoutShipping.length > 0 ? lines : []) {
-    // A client may name the product by its title.
-    const product = await cache.getProduct(name)
+    // A client may name the product by its title. Only that needs the catalog, which may be down.
+    const product = store.hasSku?.(name) ? null : await cache.getProduct(name)
     if (withoutShipping.includes(sku) || withoutShipping.includes(product?.name ?? name)) {
       throw new BazaarError('INVALID', 'lines must have only items that need shipping')
     }
