@@ -20,7 +20,7 @@ export interface SentItem<Sender extends Order = Order> {
   returned: number
   /** For a replacement: the returned units that the original's line doesn't count yet. */
   unrecorded: number
-  /** For a replacement: the units that the original's line counts as returned before any replacement has come back. */
+  /** For a replacement: the units that the original counts as returned while the customer has their replacement. */
   recordedEarly: number
   /** For a replacement: the item that it replaces. */
   old: OldItem | undefined

@@ -20,7 +20,7 @@ export class ExchangeReader {
     this.#ledger = ledger
   }
 
-  /** The changes that one of a replacement's log entries makes. A product may be listed several times. */
+  /** How this entry of a replacement changes the units that the customer has. The caller adds up each SKU's rows. */
   listExchangedUnits(entry: OrderEntry): ExchangedUnits[] {
     const { index, replaces } = entry
     const mayChangeUnits = entry.before === undefined || entry.returned > 0 || entry.state === 'cancelled'

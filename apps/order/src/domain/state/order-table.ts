@@ -322,7 +322,7 @@ export class OrderTable {
   }
 }
 
-/** A change may ask to restock units that were exchanged or returned earlier, and those are left out. */
+/** Sets `restocked` if the change put back fewer units than it returned or canceled, as after an exchange. */
 function describeRestocking({ lines, broken, change }: OrderLogEvent): Pick<OrderHistoryEntry, 'restocked'> {
   const restocked = lines.reduce((sum, { stock }) => sum + stock, 0)
   const isEmptyCancellation = change?.state === 'cancelled' && restocked === 0

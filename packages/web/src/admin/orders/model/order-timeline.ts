@@ -76,8 +76,8 @@ export function describeHistory(order: OrderDetails, history: readonly OrderHist
 const maxSecondRequestDelayMs = 5000
 
 /**
- * When a replacement is taken back, its original records the return without restocking, at the same instant or just
- * after it. Returns the units of that entry, or 0 if the replacement's last change was something else.
+ * How many units the original recorded for the replacement's last change, or 0 if that change wasn't a return. Such an
+ * entry doesn't restock, and follows within seconds.
  */
 function countLastReturn({ order, paidLine }: Item, history: readonly OrderHistoryEntry[]): number {
   const returns = history.flatMap(({ at, change }) => {
