@@ -121,6 +121,8 @@ t.test("a replacement by SKU doesn't need the catalog, even if some products are
   const variants = [{ name: (await shop.addProduct()).name, values: [] }]
   await shop.requestOrThrow('POST', '/listings', { title: 'Download', delivery: 'none', variants })
 
+  // A restart empties the frontend's cache.
+  await shop.runOrThrow('restart', 'frontend-1')
   const { processes } = JSON.parse(await shop.runOrThrow('status', '--json'))
   const { pid } = processes.find(({ name }) => name === 'catalog-1')
   process.kill(pid, 'SIGSTOP')

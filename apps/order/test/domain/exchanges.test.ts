@@ -163,21 +163,22 @@ t.test("a batch of returns reads and replays a sale's earlier entries only once"
 
   // Each replay looks at the `change` of the first replacement's first entry.
   const readEntries = ledger.readReplacementEntries.bind(ledger)
-  async function countLooks(...numbers: number[]) {
-    let count = 0
+  async function measureReturns(...numbers: number[]) {
+    const counts = { reads: 0, looks: 0 }
     ledger.readReplacementEntries = original => {
+      counts.reads++
       const entries = readEntries(original)
       const first = entries.find(({ number, before }) => number === 2 && before === undefined)
-      Object.defineProperty(first, 'change', { get: () => void count++ })
+      Object.defineProperty(first, 'change', { get: () => void counts.looks++ })
       return entries
     }
     await execute(...numbers.map(number => toCommand(number, inOneRequest(returnOf('L')), `return-${number}`)))
-    return count
+    return counts
   }
 
-  const forOneReturn = await countLooks(3)
-  t.ok(forOneReturn > 0)
-  t.equal(await countLooks(4, 5, 6), forOneReturn)
+  const { looks } = await measureReturns(3)
+  t.ok(looks > 0)
+  t.strictSame(await measureReturns(4, 5, 6), { reads: 1, looks })
   t.strictSame(readFigures(), ['5/5/5', 150])
 })
 
