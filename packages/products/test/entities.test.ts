@@ -102,3 +102,17 @@ t.test('a product with an encoded name is found after it got a SKU and another t
   const shop = [{ name: 'A&#x2F;B', sku: 'S7', title: 'A/B (LP)', price: 9, quantity: 5 }]
   t.strictSame(planImport([{ name: 'A/B', price: 8, quantity: 5 }], shop, {}).changes, [{ name: 'A&#x2F;B', price: 8 }])
 })
+
+t.test('a file with only one variant finds it after an import has decoded its title', async t => {
+  const { products, listings } = readProducts(
+    await openProductFile(Buffer.from('ID,Name,Size,Price,Stock\n40,A&#x2F;B,L,8,1'), 'list.csv'),
+  )
+  const sizes = ['L', 'M']
+  const shop = sizes.map(size => ({ name: `A&#x2F;B - ${size}`, title: `A/B - ${size}`, price: 9, quantity: 1 }))
+  const variants = sizes.map(size => ({ name: `A&#x2F;B - ${size}`, values: [size] }))
+  const shopListings = [{ id: 'a-b', title: 'A/B', options: [{ name: 'Size', values: sizes }], variants, images: [] }]
+
+  const { changes } = planImport(products, shop, { fileListings: listings, shopListings })
+  t.hasStrict(changes, [{ name: 'A&#x2F;B - L', price: 8 }])
+  t.equal(changes.length, 1)
+})

@@ -14,7 +14,11 @@ export function decodeShop(
   const fileNames = new Set(fileProducts.map(({ name }) => name))
   const isEncoded = ({ name }: Named) => name.includes('&#') && !fileNames.has(name)
 
-  const decodeProduct = (product: ShopProduct): ShopProduct => ({ ...product, name: decodeProductName(product.name) })
+  // An import gives such a product its decoded name as a title, which a product added today wouldn't have.
+  const decodeProduct = ({ title, ...product }: ShopProduct): ShopProduct => {
+    const name = decodeProductName(product.name)
+    return title === undefined || title === name ? { ...product, name } : { ...product, name, title }
+  }
   const decodeListing = (listing: ShopListing): ShopListing => ({
     ...listing,
     title: decodeProductName(listing.title),
