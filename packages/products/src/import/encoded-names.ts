@@ -5,7 +5,7 @@ import type { ShopListing, ShopProduct } from '../model/types.ts'
 
 type Named = { name: string }
 
-/** Returns the shop as today's import would have named it. A name that the file has in encoded form stays as it is. */
+/** Decodes the products' names and their listings, except for names that are still encoded in the file too. */
 export function decodeShop(
   products: readonly ShopProduct[],
   listings: readonly ShopListing[],

@@ -132,8 +132,8 @@ function hasNamesakes(rows: readonly SelectedRow[]): boolean {
 }
 
 /**
- * Whether it's safe to advise making the ID the SKU. It isn't for WooCommerce and SumUp, which link variations by ID,
- * or if titles repeat, because the SKU `2` wouldn't find a product that was imported as `Mug - 2`.
+ * Whether to advise making the ID the SKU. That would fail for WooCommerce and SumUp, which link variations by ID, and
+ * if titles repeat, because the SKU `2` wouldn't find a product that was imported as `Mug - 2`.
  */
 function couldIdsBeSkus(table: ProductTable, rows: readonly SelectedRow[]): boolean {
   if (table.columns.id.length === 0 || table.isStockCount || table.isFromWooCommerce || table.isFromSumUp) return false

@@ -64,7 +64,7 @@ async function assertReplaceable(number: number, lines: Lines, { queries, buyers
 
   const withoutShipping = (await store.readSkusWithoutShipping?.()) ?? []
   for (const { name, sku } of withoutShipping.length > 0 ? lines : []) {
-    // A client may name the product by its title. Only that needs the catalog, which may be down.
+    // `name` may be a title, which only the catalog can resolve. A SKU must work while the catalog is down.
     const product = store.hasSku?.(name) ? null : await cache.getProduct(name)
     if (withoutShipping.includes(sku) || withoutShipping.includes(product?.name ?? name)) {
       throw new BazaarError('INVALID', 'lines must have only items that need shipping')

@@ -14,7 +14,8 @@ const checkpoints = new WeakMap<OrderEntry, { orders: ReadonlyMap<number, Logged
 
 /**
  * Lists the items as they are after these entries. It replays them, because the final orders can hide a return: if an M
- * is returned, and later a replacement's L, `listSentItems` counts the two as one return.
+ * is returned, and later a replacement's L, `listSentItems` counts the two as one return. `entries` must start with
+ * the original's first entry, and callers must not change the items, because the checkpoints share them.
  */
 export function traceItems(entries: readonly OrderEntry[]): TracedItem[] {
   const position = entries.findLastIndex(entry => checkpoints.has(entry))
@@ -82,8 +83,8 @@ export function limitRestocking(batch: Batch, previous: LoggedOrder, event: Orde
 }
 
 /**
- * How many of a replacement's old units of this SKU can still be restocked. Version 1.9 restocked a unit that was away
- * when it was returned on the order that sent it, so those units are left out.
+ * How many of a replacement's old units of this SKU can still be restocked. Leaves out those that version 1.9 has
+ * restocked already. It did so when a client returned them on their own order while they were still away.
  */
 function countOldUnitsLeft(items: TracedItem[], replacement: LoggedOrder, totals: number[], sku: string): number {
   const changed = replacement.replaces?.items.filter((old, index) => old.sku === sku && (totals[index] ?? 0) > old.back)

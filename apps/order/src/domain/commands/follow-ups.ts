@@ -19,7 +19,8 @@ type ItemChange = { readonly before: TracedItem; readonly after: TracedItem }
 
 /**
  * The further commands that a logged change leads to. They depend only on the log up to its entry, so a retry plans the
- * same ones, and adds those that a failover has lost. Returns none if another command has since changed a linked order.
+ * same ones, and adds those that a failover has lost. The list is empty if another command has since changed a linked
+ * order.
  */
 export function planFollowUps(batch: Batch, { key, change }: ChangeCommand, order: LoggedOrder): ChangeCommand[] {
   const takesBack = change.state === 'cancelled' || change.lines?.[0]?.returned !== undefined

@@ -322,7 +322,7 @@ export class OrderTable {
   }
 }
 
-/** Sets `restocked` if the change put back fewer units than it returned or canceled, as after an exchange. */
+/** Sets `restocked` if some units weren't put back, as after an exchange, or if a cancellation put back none. */
 function describeRestocking({ lines, broken, change }: OrderLogEvent): Pick<OrderHistoryEntry, 'restocked'> {
   const restocked = lines.reduce((sum, { stock }) => sum + stock, 0)
   const isEmptyCancellation = change?.state === 'cancelled' && restocked === 0

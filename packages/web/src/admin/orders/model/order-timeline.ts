@@ -76,8 +76,8 @@ export function describeHistory(order: OrderDetails, history: readonly OrderHist
 const maxSecondRequestDelayMs = 5000
 
 /**
- * How many units the original recorded for the replacement's last change, or 0 if that change wasn't a return. Such an
- * entry doesn't restock, and follows within seconds.
+ * How many units the original recorded for the replacement's last change, or 0 if that change wasn't a return. The
+ * original's entry has `restock: false`, and follows within seconds.
  */
 function countLastReturn({ order, paidLine }: Item, history: readonly OrderHistoryEntry[]): number {
   const returns = history.flatMap(({ at, change }) => {
