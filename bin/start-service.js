@@ -7,7 +7,7 @@
  */
 import { mkdirSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { detectReplicaCount, getOrCreateAdminToken } from '../packages/cluster/src/data-directory.ts'
+import { detectReplicaCount, getOrCreateAdminToken } from '../packages/cluster/src/base/data-directory.ts'
 
 const service = process.argv[2]
 const { env } = process

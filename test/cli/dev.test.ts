@@ -4,7 +4,7 @@ import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs
 import { join } from 'node:path'
 import { connectCluster } from '@bazaar/cluster'
 import t from 'tap'
-import { startTimeoutMs } from '../../packages/cluster/src/control.ts'
+import { startTimeoutMs } from '../../packages/cluster/src/control/control.ts'
 import { repoRoot } from '../support/exec.ts'
 import { copyBuiltRepo, TestShop } from '../support/test-shop.ts'
 import { waitFor } from '../support/wait.ts'

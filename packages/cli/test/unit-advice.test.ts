@@ -9,7 +9,7 @@ import { mockSystemctl } from '../../../test/support/mock-systemctl.ts'
 import { createTempDirectory } from '../../../test/support/temp-directory.ts'
 
 const processNames = ['order-1', 'catalog-1', 'frontend-1']
-await mockModule(import.meta.resolve('../../cluster/src/unit-files.ts'), {
+await mockModule(import.meta.resolve('../../cluster/src/systemd/unit-files.ts'), {
   readDeployedUnits: () => ({ url: 'http://127.0.0.1:80', processNames, replicaCount: 1, usesDatabase: false }),
   readServiceUnit: () => ({ path: '', text: '' }),
 })

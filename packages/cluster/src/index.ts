@@ -1,8 +1,3 @@
-export type { Cluster, ClusterOptions } from './cluster.ts'
-export { startCluster } from './cluster.ts'
-export type { ClusterControl, ProcessAction } from './control.ts'
-export { connectCluster, isShopRunning, withRestartLock } from './control-client.ts'
-export { isCrashLooping } from './crash-loop.ts'
 export {
   assertStorageMatches,
   detectReplicaCount,
@@ -16,8 +11,25 @@ export {
   resolveOrderAccess,
   rotateAdminToken,
   seedProductsPath,
-} from './data-directory.ts'
-export { ClusterError, type ClusterErrorReason } from './errors.ts'
+} from './base/data-directory.ts'
+export { ClusterError, type ClusterErrorReason } from './base/errors.ts'
+export {
+  buildTopology,
+  type ClusterSettings,
+  getServiceName,
+  type ProcessSpec,
+} from './base/topology.ts'
+export type { Cluster, ClusterOptions } from './cluster.ts'
+export { defaultClusterSettings, startCluster } from './cluster.ts'
+export type { ClusterControl, ProcessAction } from './control/control.ts'
+export { connectCluster, isShopRunning, withRestartLock } from './control/control-client.ts'
+export { fetchKeptFormat } from './control/kept-format.ts'
+export { fetchLogFormat, type ProcessStatus, type SupervisorStatus, sendProcessRequest } from './control/status.ts'
+export { getRecoveryAdvice } from './control/wait-until-ready.ts'
+export { isCrashLooping } from './supervisor/crash-loop.ts'
+export type { ProcessState, SupervisorNotice } from './supervisor/managed-process.ts'
+export { maxLogFileBytes } from './supervisor/process-output.ts'
+export { readProcStat } from './supervisor/startup-timeout.ts'
 export {
   areUnitsStopped,
   describeService,
@@ -26,21 +38,9 @@ export {
   findUnits,
   hasShopData,
   unitsInstallation,
-} from './installation.ts'
-export { fetchKeptFormat } from './kept-format.ts'
-export type { ProcessState, SupervisorNotice } from './managed-process.ts'
-export { maxLogFileBytes } from './process-output.ts'
-export { bazaarCommand, formatMoveAsideCommand, formatShopCommand } from './shell.ts'
-export { readProcStat } from './startup-timeout.ts'
-export { fetchLogFormat, type ProcessStatus, type SupervisorStatus, sendProcessRequest } from './status.ts'
-export { readUnitProperty, runSystemctl } from './systemctl.ts'
-export {
-  buildTopology,
-  type ClusterSettings,
-  defaultClusterSettings,
-  getServiceName,
-  type ProcessSpec,
-} from './topology.ts'
+} from './systemd/installation.ts'
+export { bazaarCommand, formatMoveAsideCommand, formatShopCommand } from './systemd/shell.ts'
+export { readUnitProperty, runSystemctl } from './systemd/systemctl.ts'
 export {
   type DeployedUnits,
   frontendSocketUnit,
@@ -50,7 +50,7 @@ export {
   readUnitVariable,
   serviceUnitPath,
   unitDirectory,
-} from './unit-files.ts'
+} from './systemd/unit-files.ts'
 export {
   escapeUnitSpecifiers,
   escapeUnitVariables,
@@ -58,5 +58,4 @@ export {
   quoteUnitValue,
   quoteUnitValueIfNeeded,
   unescapeUnitValue,
-} from './unit-quoting.ts'
-export { getRecoveryAdvice } from './wait-until-ready.ts'
+} from './systemd/unit-quoting.ts'

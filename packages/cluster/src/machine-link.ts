@@ -5,12 +5,12 @@ import { connect as connectTls } from 'node:tls'
 import { deadConnectionMs } from '@bazaar/client'
 import { getProcessName, maxRoundTripMs, sleep, systemClock } from '@bazaar/contract'
 import { claimSocket, removeStaleSocket, socketPath } from '@bazaar/data-directory'
-import { nodeControlSocketName } from './data-directory.ts'
-import { throwNodeConfigError } from './errors.ts'
-import type { Handshake, HandshakeMessage } from './handshake.ts'
-import { maxUntimelyPings, watchLink } from './link-watch.ts'
-import type { SupervisorNotice } from './managed-process.ts'
-import type { ClusterNode, ClusterNodes } from './nodes.ts'
+import { nodeControlSocketName } from './base/data-directory.ts'
+import { throwNodeConfigError } from './base/errors.ts'
+import type { Handshake, HandshakeMessage } from './nodes/handshake.ts'
+import { maxUntimelyPings, watchLink } from './nodes/link-watch.ts'
+import type { ClusterNode, ClusterNodes } from './nodes/nodes.ts'
+import type { SupervisorNotice } from './supervisor/managed-process.ts'
 
 /** TLS with a pre-shared key instead of certificates. Pre-shared keys work only with SHA-256 ciphers. */
 const tlsOptions = { minVersion: 'TLSv1.3', ciphers: 'TLS_AES_128_GCM_SHA256' } as const

@@ -3,7 +3,7 @@ import { createServer } from 'node:http'
 import { socketPath } from '@bazaar/data-directory'
 import t, { type Test } from 'tap'
 import { createTempDirectory } from '../../../test/support/temp-directory.ts'
-import { fetchKeptFormat } from '../src/kept-format.ts'
+import { fetchKeptFormat } from '../src/control/kept-format.ts'
 
 type Respond = (path: string) => object
 

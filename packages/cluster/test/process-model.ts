@@ -1,4 +1,4 @@
-import { minStableUptimeMs, type ProcessState, shutdownGracePeriodMs } from '../src/managed-process.ts'
+import { minStableUptimeMs, type ProcessState, shutdownGracePeriodMs } from '../src/supervisor/managed-process.ts'
 
 const never = Number.POSITIVE_INFINITY
 const restartDelaysMs = [0, 100, 200, 400, 800, 1600, 3200]

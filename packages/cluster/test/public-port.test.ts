@@ -1,7 +1,7 @@
 import { createServer } from 'node:http'
 import net, { type AddressInfo } from 'node:net'
 import t from 'tap'
-import { openPublicPort } from '../src/public-port.ts'
+import { openPublicPort } from '../src/base/public-port.ts'
 
 t.test('a port that is in use is reported with a fix', async t => {
   const taken = createServer().listen(0, '127.0.0.1')

@@ -14,12 +14,13 @@ import {
   getOrCreateAdminToken,
   prepareDataDirectory,
   resolveOrderAccess,
-} from '../src/data-directory.ts'
-import { assertDataDirectoryMatchesNode, createHandshake } from '../src/handshake.ts'
-import { type ClusterNodes, resolveClusterNodes } from '../src/nodes.ts'
-import { calculateReadyTimeoutMs, createStartupTimeout } from '../src/startup-timeout.ts'
-import { buildTopology, type ClusterSettings, defaultClusterSettings } from '../src/topology.ts'
-import { getRecoveryAdvice, waitUntilReady } from '../src/wait-until-ready.ts'
+} from '../src/base/data-directory.ts'
+import { buildTopology, type ClusterSettings } from '../src/base/topology.ts'
+import { defaultClusterSettings } from '../src/cluster.ts'
+import { getRecoveryAdvice, waitUntilReady } from '../src/control/wait-until-ready.ts'
+import { assertDataDirectoryMatchesNode, createHandshake } from '../src/nodes/handshake.ts'
+import { type ClusterNodes, resolveClusterNodes } from '../src/nodes/nodes.ts'
+import { calculateReadyTimeoutMs, createStartupTimeout } from '../src/supervisor/startup-timeout.ts'
 import { withFakeSystem } from './fake-system.ts'
 
 function createDataDirectory(files: Record<string, string>): string {

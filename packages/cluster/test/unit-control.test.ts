@@ -8,9 +8,9 @@ import t, { type Test } from 'tap'
 import { mockSystemctl } from '../../../test/support/mock-systemctl.ts'
 import { createTempDirectory } from '../../../test/support/temp-directory.ts'
 import { waitFor } from '../../../test/support/wait.ts'
-import { bazaarCommand } from '../src/shell.ts'
-import { readProcStat } from '../src/startup-timeout.ts'
-import { connectUnits } from '../src/unit-control.ts'
+import { connectUnits } from '../src/control/unit-control.ts'
+import { readProcStat } from '../src/supervisor/startup-timeout.ts'
+import { bazaarCommand } from '../src/systemd/shell.ts'
 
 /** No process has this id, so it never counts as paused. */
 const unusedPid = 99_999_999

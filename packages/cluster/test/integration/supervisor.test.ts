@@ -10,12 +10,12 @@ import t, { type Test } from 'tap'
 import { assertShape } from '../../../../test/support/assert-shape.ts'
 import { createTempDirectory } from '../../../../test/support/temp-directory.ts'
 import { waitFor } from '../../../../test/support/wait.ts'
-import { createLocalControl } from '../../src/control.ts'
-import type { SupervisorNotice } from '../../src/managed-process.ts'
-import { maxLogFileBytes, ProcessOutput } from '../../src/process-output.ts'
-import { probeHealth } from '../../src/status.ts'
-import { Supervisor } from '../../src/supervisor.ts'
-import type { ProcessSpec } from '../../src/topology.ts'
+import type { ProcessSpec } from '../../src/base/topology.ts'
+import { createLocalControl } from '../../src/control/control.ts'
+import { probeHealth } from '../../src/control/status.ts'
+import type { SupervisorNotice } from '../../src/supervisor/managed-process.ts'
+import { maxLogFileBytes, ProcessOutput } from '../../src/supervisor/process-output.ts'
+import { Supervisor } from '../../src/supervisor/supervisor.ts'
 
 const stub = fileURLToPath(new URL('stub.mjs', import.meta.url))
 

@@ -1,18 +1,18 @@
 import { ConnectionError, maxRoundTripMs } from '@bazaar/contract'
 import { socketPath } from '@bazaar/data-directory'
-import type { ProcessGroup } from './control.ts'
-import { createRemoteActionRunner } from './control-client.ts'
-import { nodeControlSocketName } from './data-directory.ts'
-import { ClusterError, throwUnknownProcess } from './errors.ts'
-import type { ClusterNode, ClusterNodes } from './nodes.ts'
+import { nodeControlSocketName } from '../base/data-directory.ts'
+import { ClusterError, throwUnknownProcess } from '../base/errors.ts'
+import { getNodeProcessNames } from '../base/topology.ts'
+import type { ProcessGroup } from '../control/control.ts'
+import { createRemoteActionRunner } from '../control/control-client.ts'
 import {
   fetchProcessStatus,
   type ProcessStatus,
   type SupervisorStatus,
   sendStatusRequest,
   statusTimeoutMs,
-} from './status.ts'
-import { getNodeProcessNames } from './topology.ts'
+} from '../control/status.ts'
+import type { ClusterNode, ClusterNodes } from './nodes.ts'
 
 /** Controls the processes of all nodes through their supervisors. */
 export function createMultiNodeProcessGroup(

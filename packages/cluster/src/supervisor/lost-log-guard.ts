@@ -1,7 +1,7 @@
 import { statSync } from 'node:fs'
-import { replicaLogPath } from './data-directory.ts'
+import { replicaLogPath } from '../base/data-directory.ts'
+import { bazaarCommand } from '../systemd/shell.ts'
 import type { ManagedProcess } from './managed-process.ts'
-import { bazaarCommand } from './shell.ts'
 
 const lostLogProblem =
   'no replica has the order log anymore, so the shop stays closed; stop it, ' +

@@ -1,10 +1,10 @@
 import { pid } from 'node:process'
 import { findHighestTermLeader } from '@bazaar/client'
 import { hasRemoteLeader, pollUntil } from '@bazaar/contract'
-import { ClusterError } from './errors.ts'
-import { type ManagedProcess, shutdownGracePeriodMs } from './managed-process.ts'
+import { ClusterError } from '../base/errors.ts'
+import { type ManagedProcess, shutdownGracePeriodMs } from '../supervisor/managed-process.ts'
+import type { Supervisor } from '../supervisor/supervisor.ts'
 import { fetchProcessStatus, type SupervisorStatus } from './status.ts'
-import type { Supervisor } from './supervisor.ts'
 
 /**
  * Controls a running shop, either from the process that started it (`startCluster`) or from another one

@@ -1,8 +1,8 @@
 import { createHmac } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { maxReplicas, parseNodeAddress } from '@bazaar/contract'
-import { throwNodeConfigError } from './errors.ts'
-import type { ClusterSettings } from './topology.ts'
+import { throwNodeConfigError } from '../base/errors.ts'
+import type { ClusterSettings } from '../base/topology.ts'
 
 /** A shorter cluster key could be guessed. */
 const minClusterKeyLength = 32

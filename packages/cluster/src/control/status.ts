@@ -10,9 +10,9 @@ import {
   systemClock,
 } from '@bazaar/contract'
 import { socketPath } from '@bazaar/data-directory'
-import { ClusterError } from './errors.ts'
-import type { ManagedProcess, ProcessState } from './managed-process.ts'
-import { getServiceName } from './topology.ts'
+import { ClusterError } from '../base/errors.ts'
+import { getServiceName } from '../base/topology.ts'
+import type { ManagedProcess, ProcessState } from '../supervisor/managed-process.ts'
 
 /** How long a process may take to report its status, so that `bazaar status` doesn't hang on a paused process. */
 export const statusTimeoutMs = 500

@@ -1,9 +1,9 @@
 import { newestFormat } from '@bazaar/client'
 import { pollUntil, sleep, systemClock } from '@bazaar/contract'
 import { socketPath } from '@bazaar/data-directory'
-import { ClusterError } from './errors.ts'
+import { ClusterError } from '../base/errors.ts'
+import { getServiceName } from '../base/topology.ts'
 import { askReplica, fetchLogFormat, type SupervisorStatus } from './status.ts'
-import { getServiceName } from './topology.ts'
 
 /** How long the replicas may take to learn that a node keeps the log format. */
 const keptFormatTimeoutMs = 15_000

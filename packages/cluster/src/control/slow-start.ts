@@ -1,9 +1,9 @@
 import { pollUntil } from '@bazaar/contract'
+import { listReplicaDirectories } from '../base/data-directory.ts'
+import { ClusterError } from '../base/errors.ts'
+import { calculateReadyTimeoutMs, createStartupTimeout } from '../supervisor/startup-timeout.ts'
+import { formatShopCommand } from '../systemd/shell.ts'
 import type { ClusterControl } from './control.ts'
-import { listReplicaDirectories } from './data-directory.ts'
-import { ClusterError } from './errors.ts'
-import { formatShopCommand } from './shell.ts'
-import { calculateReadyTimeoutMs, createStartupTimeout } from './startup-timeout.ts'
 import type { SupervisorStatus } from './status.ts'
 
 /** A starting process is considered hung if it uses no CPU time for this long. */

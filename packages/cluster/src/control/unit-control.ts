@@ -1,6 +1,14 @@
 /** Controls a shop whose processes each have a systemd unit, as `bazaar deploy units` writes them. */
 import { pollUntil } from '@bazaar/contract'
 import { findLostLogProblem, hasListener, socketPath } from '@bazaar/data-directory'
+import { ClusterError, throwUnknownProcess } from '../base/errors.ts'
+import { getServiceName } from '../base/topology.ts'
+import { describeCrashLoop } from '../supervisor/crash-loop.ts'
+import type { ManagedProcess, ProcessState } from '../supervisor/managed-process.ts'
+import { readProcStat } from '../supervisor/startup-timeout.ts'
+import { explainStoppedShop, formatLostLogSteps } from '../systemd/installation.ts'
+import { readUnitProperties, runSystemctl } from '../systemd/systemctl.ts'
+import { type DeployedUnits, getUnitName } from '../systemd/unit-files.ts'
 import {
   assertStarted,
   type ClusterControl,
@@ -8,15 +16,7 @@ import {
   type ProcessAction,
   startTimeoutMs,
 } from './control.ts'
-import { describeCrashLoop } from './crash-loop.ts'
-import { ClusterError, throwUnknownProcess } from './errors.ts'
-import { explainStoppedShop, formatLostLogSteps } from './installation.ts'
-import type { ManagedProcess, ProcessState } from './managed-process.ts'
-import { readProcStat } from './startup-timeout.ts'
 import { fetchProcessStatus, type ProcessStatus } from './status.ts'
-import { readUnitProperties, runSystemctl } from './systemctl.ts'
-import { getServiceName } from './topology.ts'
-import { type DeployedUnits, getUnitName } from './unit-files.ts'
 
 type UnitProcess = Pick<ManagedProcess, 'name' | 'pid' | 'state' | 'crashLoop'>
 

@@ -2,10 +2,10 @@ import { spawnSync } from 'node:child_process'
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { localFilePath } from '@bazaar/data-directory'
-import { throwUnknownProcess } from './errors.ts'
+import { throwUnknownProcess } from '../base/errors.ts'
+import { getServiceName, type ProcessSpec } from '../base/topology.ts'
 import { ManagedProcess, type SupervisorNotice } from './managed-process.ts'
 import { ProcessOutput } from './process-output.ts'
-import { getServiceName, type ProcessSpec } from './topology.ts'
 
 export interface SupervisorOptions {
   /** The absolute path of the data directory, which is the working directory of every process. */

@@ -1,5 +1,5 @@
 import { existsSync, readFileSync, statSync } from 'node:fs'
-import { replicaLogPath } from './data-directory.ts'
+import { replicaLogPath } from '../base/data-directory.ts'
 import type { ManagedProcess } from './managed-process.ts'
 
 /** How long a shop without orders may take to become ready. */

@@ -1,6 +1,6 @@
 /** The only module that runs `systemctl`. */
 import { spawnSync } from 'node:child_process'
-import { ClusterError } from './errors.ts'
+import { ClusterError } from '../base/errors.ts'
 
 /** Throws `WRONG_STATE` with systemctl's message if the command fails. */
 export function runSystemctl(...args: string[]): void {

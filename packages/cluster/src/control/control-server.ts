@@ -2,9 +2,9 @@ import { once } from 'node:events'
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import { unescape as decode } from 'node:querystring'
 import { claimSocket, socketPath } from '@bazaar/data-directory'
+import { controlSocketName } from '../base/data-directory.ts'
+import { ClusterError, type ControlError } from '../base/errors.ts'
 import { type ClusterControl, type ProcessAction, processActions } from './control.ts'
-import { controlSocketName } from './data-directory.ts'
-import { ClusterError, type ControlError } from './errors.ts'
 
 const httpStatusByReason: Record<string, number> = {
   UNKNOWN_PROCESS: 404,

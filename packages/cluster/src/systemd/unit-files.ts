@@ -1,7 +1,7 @@
 /** Reads the systemd units that `bazaar service install` and `bazaar deploy units` have written. */
 import { readFileSync, realpathSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { buildFrontendUrl } from './public-port.ts'
+import { buildFrontendUrl } from '../base/public-port.ts'
 import { readUnitProperty } from './systemctl.ts'
 import { unescapeUnitValue } from './unit-quoting.ts'
 

@@ -1,10 +1,10 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { type BackoffOptions, backoffDelayMs, plannedRestartStatus, pollUntil } from '@bazaar/contract'
+import { ClusterError } from '../base/errors.ts'
+import { getHeapAdvice, type ProcessSpec } from '../base/topology.ts'
 import { describeCrashLoop, recoveredUptimeMs } from './crash-loop.ts'
-import { ClusterError } from './errors.ts'
 import type { ProcessOutput } from './process-output.ts'
-import { getHeapAdvice, type ProcessSpec } from './topology.ts'
 
 export type SupervisorNotice =
   /** A process crashed. `lastError` is empty if a signal killed it. `log` is the path of its log file. */

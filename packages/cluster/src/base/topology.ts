@@ -1,15 +1,13 @@
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import {
   catalogSettings,
   frontendSettings,
-  getDefaultValues,
   getProcessName,
   getProcessNames,
   type SeedProduct,
   type ServiceName,
   type SettingValues,
-  shopSettings,
+  type shopSettings,
   toEnvVars,
 } from '@bazaar/contract'
 import { getServerMemoryBytes } from '@bazaar/contract/config/server-memory'
@@ -28,15 +26,6 @@ export interface ClusterSettings extends Omit<SettingValues<typeof shopSettings>
   adminToken: string
   /** The directory that has each service's bundle at `apps/NAME/dist/bundle.js`. */
   buildDirectory: string
-}
-
-export const defaultClusterSettings: ClusterSettings = {
-  ...getDefaultValues(shopSettings),
-  products: null,
-  isDemo: false,
-  isClassroom: false,
-  adminToken: '',
-  buildDirectory: fileURLToPath(new URL('../../..', import.meta.url)),
 }
 
 /** How to start one process of the shop. Its working directory is the data directory. */

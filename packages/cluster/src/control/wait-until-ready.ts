@@ -1,10 +1,10 @@
 import { pollUntil } from '@bazaar/contract'
-import { ClusterError } from './errors.ts'
-import type { ManagedProcess } from './managed-process.ts'
-import { formatShopCommand } from './shell.ts'
-import { baseReadyTimeoutMs, calculateReadyTimeoutMs, createStartupTimeout } from './startup-timeout.ts'
+import { ClusterError } from '../base/errors.ts'
+import { getServiceName } from '../base/topology.ts'
+import type { ManagedProcess } from '../supervisor/managed-process.ts'
+import { baseReadyTimeoutMs, calculateReadyTimeoutMs, createStartupTimeout } from '../supervisor/startup-timeout.ts'
+import { formatShopCommand } from '../systemd/shell.ts'
 import type { Readiness, SupervisorStatus } from './status.ts'
-import { getServiceName } from './topology.ts'
 
 /** If a process crashes this many times before the shop is ready, the startup has failed. */
 const maxStartupCrashes = 3

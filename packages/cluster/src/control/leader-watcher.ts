@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
+import type { SupervisorNotice } from '../supervisor/managed-process.ts'
+import type { Supervisor } from '../supervisor/supervisor.ts'
 import type { ClusterControl } from './control.ts'
-import type { SupervisorNotice } from './managed-process.ts'
-import type { Supervisor } from './supervisor.ts'
 
 /** The leader is only displayed, so checking twice a second is fast enough, and less often while nothing changes. */
 const fastTickMs = 500

@@ -1,6 +1,11 @@
 /** Knows how a shop is started, stopped, and logged, so that no message advises starting a second one. */
 import { hasListener, localFiles, pathExists, socketPath } from '@bazaar/data-directory'
-import { controlSocketName, listProcessDirectories, listReplicaDirectories, nodeFilePath } from './data-directory.ts'
+import {
+  controlSocketName,
+  listProcessDirectories,
+  listReplicaDirectories,
+  nodeFilePath,
+} from '../base/data-directory.ts'
 import { formatMoveAsideCommand, formatShopCommand } from './shell.ts'
 import { readUnitProperties, readUnitProperty } from './systemctl.ts'
 import {

@@ -9,10 +9,10 @@ import {
   nodeFilePath,
   replicaLogPath,
   seedProductsPath,
-} from './data-directory.ts'
-import { throwNodeConfigError } from './errors.ts'
+} from '../base/data-directory.ts'
+import { throwNodeConfigError } from '../base/errors.ts'
+import type { ClusterSettings } from '../base/topology.ts'
 import type { ClusterNodes } from './nodes.ts'
-import type { ClusterSettings } from './topology.ts'
 
 /** How many bytes at the end of a log are hashed to identify the shop. They contain random keys, so they're unique. */
 const logTailBytes = 4096
