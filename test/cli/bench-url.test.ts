@@ -156,7 +156,7 @@ for (const [name, start, skip] of [
     const result = await startBench(t, await start(t, shop.url)).result
     assertShape(t, result, {
       status: 0,
-      stdout: /, 0 differ\n\nAverage time .*\n\nall checks passed\n$/s,
+      stdout: /, 0 differ\n\nall checks passed\n$/,
       stderr: /^$/,
     })
     t.strictSame(await shop.fetchStock(), shop.initialStock)
@@ -177,7 +177,7 @@ t.test('Ctrl-C restores the stock, and prints the figures so far as incomplete',
   const { status, stdout, stderr } = await bench.result
   t.strictSame([status, stderr], [1, 'bazaar: interrupted\n'])
   t.match(stdout, /\nINCOMPLETE: the figures until the run was interrupted\n.*\n +0 +deployed +[1-9]/s)
-  t.match(stdout, / not checked\n\n.*\n\nthe run was interrupted\nFAILED\n$/s)
+  t.match(stdout, / not checked\n\nthe run was interrupted\nFAILED\n$/)
   t.notMatch(stdout, /NaN|undefined/)
   t.hasStrict(JSON.parse(readFileSync(json, 'utf8')), {
     incomplete: 'interrupted',

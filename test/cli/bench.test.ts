@@ -63,7 +63,7 @@ async function startShop(t: Test, options: Partial<ClusterOptions> = {}): Promis
 const minOrders = isSoak ? 50 : 0
 
 /** The end of a successful report, which includes a warning if the machine was busy. */
-const successPattern = /, 0 differ\n\nAverage time .*\n\nall checks passed\n$/s
+const successPattern = /, 0 differ\n(Warning: .*\n)?\nall checks passed\n$/
 
 t.test('bench can measure the same shop repeatedly, and leaves its stock unchanged', async t => {
   const shop = await startShop(t)
@@ -315,7 +315,17 @@ t.test('bench warns that it ignores the credentials in a URL, and writes them no
   const files = ['json', 'csv', 'plot'].flatMap(flag => [`--${flag}`, join(directory, `${flag}.svg`)])
   const url = shop.url.replace('//', '//alice:hunter%32@')
 
-  const { status, stdout, stderr } = await runBazaar(['bench', '--url', url, '--p', '0', '--iterations', '5', ...files])
+  const { status, stdout, stderr } = await runBazaar([
+    'bench',
+    '--url',
+    url,
+    '--p',
+    '0',
+    '--iterations',
+    '5',
+    '--verbose',
+    ...files,
+  ])
   t.strictSame([status, stderr], [0, credentialsWarning])
   t.ok(stdout.includes(`\n${shop.url}, from clients on `))
 

@@ -31,7 +31,8 @@ import { summarizeLatencies } from '../src/workload/statistics.ts'
 import { exampleComparison } from './comparison-fixtures.ts'
 import { defaultProducts, FakeShop, type FakeShopOptions } from './fake-shop.ts'
 
-const benchmarkText = (result: BenchmarkResult) => buildBenchmarkReport(result).text
+const benchmarkText = (result: BenchmarkResult) => buildBenchmarkReport(result, { isVerbose: true }).text
+const summaryLines = (result: BenchmarkResult) => buildBenchmarkReport(result).text.split('\n')
 const benchmarkJson = (result: BenchmarkResult) => buildBenchmarkReport(result).json
 const benchmarkPassed = (result: BenchmarkResult) => buildBenchmarkReport(result).failures.length === 0
 const replacementPassed = (steps: CacheReplacementStep[]) =>
@@ -151,6 +152,7 @@ t.test('options are parsed, and each error names the option, the rule, and the v
     [{ replacement: true, rate: '5' }, /--replacement cannot be used with --rate/],
     [{ replacement: true, limits: true }, /--limits cannot be used with --replacement/],
     [{ limits: true, plot: 'a.svg' }, /--limits cannot be used with --plot/],
+    [{ limits: true, verbose: true }, /--limits cannot be used with --verbose/],
     [{ limits: true, clients: '3' }, /--limits cannot be used with --clients/],
     [{ replacement: true, p: '0.3' }, /--replacement cannot be used with --p/],
     [{ evaluation: 'a.md', clients: '3' }, /--evaluation cannot be used with --clients/],
@@ -247,6 +249,7 @@ async function benchmarkEmptyShop(t: Test, args: BenchArguments) {
   const { runs, warmUp } = await runBenchmark(options, cache => shop.createTarget(cache, options.clients))
 
   return {
+    warmUp,
     added: shop.orders.reduce((sum, { type, quantity }) => sum + (type === 'sell' ? quantity : 0), 0),
     ordered: runs.reduce((sum, { order }) => sum + order.count, warmUp.orders),
     missed: runs.reduce((sum, { soldOut, refused }) => sum + soldOut + refused, 0),
@@ -312,7 +315,7 @@ t.test('a warm-up error fails the benchmark', async t => {
   t.intercept(performance, 'now', { value: () => ++microseconds / 1000 })
 
   const result = await benchmarkFailingShop(2)
-  assertShape(t, result, { warmUp: { iterations: 400, errors: 2 }, runs: [{ errors: 0 }, { errors: 0 }] })
+  assertShape(t, result, { warmUp: { iterations: 10, errors: 2 }, runs: [{ errors: 0 }, { errors: 0 }] })
   t.notOk(benchmarkPassed(result))
   t.match(benchmarkText(result), /\n2 requests failed\nerror: connection reset\nFAILED$/)
 })
@@ -323,6 +326,77 @@ t.test('a shop that never responds is not measured', async t => {
 })
 
 t.test('the benchmark report matches its snapshot', async t => t.matchSnapshot(benchmarkText(example)))
+
+t.test('without --verbose, the report has one table', async t => {
+  t.strictSame(summaryLines(example), [
+    'Bazaar bench · 5 clients · 12 products · seed 1',
+    'Average time of a lookup and, with probability p, an order (ms)',
+    '',
+    '  p  cache  average  ± 95%   p99  lookup  order  hits  time saved',
+    '──────────────────────────────────────────────────────────────────',
+    '  0  on       0.310  0.010  1.24   0.310      –   83%  50% ± 2%',
+    '  0  off      0.620  0.010  2.48   0.620      –    0%',
+    '0.8  on        1.62  0.010  6.48   0.420   1.50   83%  18% ± 20% *',
+    '0.8  off       1.97  0.010  7.86   0.750   1.52    0%',
+    '± 95%: applies to this run only; another run may differ by more',
+    '* no clear difference',
+    '',
+    'verified: 21,656 orders read back (20,056 from the warm-up), 0 differ',
+    'stock: 23,998,400 units, as expected',
+    '',
+    'all checks passed',
+  ])
+})
+
+t.test('ten rows, a warning, and the next prompt fit a terminal of 80 by 24', async t => {
+  const ps = [0, 0.2, 0.4, 0.6, 0.8]
+  const runs = (['on', 'off'] as const).flatMap(cache => ps.map(p => buildRun(p, cache, 1200, 3400)))
+  const savings = ps.map(p => ({ p, value: -1.2, ci95: 1.5 }))
+  const lines = summaryLines({ ...example, runs, savings, disturbance: 1 })
+
+  t.strictSame([lines.length, lines.filter(line => line.length > 80)], [23, []])
+  t.equal(lines.at(-3), 'Warning: other programs used 100% of the CPU time, so the times are unreliable.')
+})
+
+t.test('the one table keeps everything that puts its figures in doubt', async t => {
+  const run = {
+    ...buildRun(0.2, 'on', 1, 1),
+    cache: 'deployed',
+    lateStarts: 900,
+    missedStarts: 500,
+    soldOut: 80,
+  } as const
+  const deployed = { ...example, url: 'http://shop.example', runs: [run], savings: [], stock: null }
+
+  t.strictSame(summaryLines({ ...deployed, ratePerSecond: 50, incomplete: 'interrupted' }), [
+    'Bazaar bench · 5 clients at 50 per second (open loop) · 12 products · seed 1',
+    'http://shop.example, network round trip 0.090 ms',
+    'INCOMPLETE: the figures until the run was interrupted',
+    'Average time of a lookup and, with probability p, an order (ms)',
+    '',
+    '  p  cache     average  ± 95%   p99  lookup  order  hits  late  missed',
+    '──────────────────────────────────────────────────────────────────────',
+    '0.2  deployed     1.20  0.010  4.80    1.00   1.00   83%   900     500',
+    '± 95%: applies to this run only; another run may differ by more',
+    '',
+    'verified: 21,656 orders read back (20,056 from the warm-up), 0 differ',
+    'at p 0.2, 80 of 1,000 iterations were sold out or failed: the average is not compared',
+    '',
+    'the run was interrupted',
+    'FAILED',
+  ])
+})
+
+t.test("an existing shop's warm-up has no more iterations than the run, and at most 200 for each client", async t => {
+  for (const [args, expected] of [
+    [{ iterations: '1' }, 2],
+    [{ iterations: '20' }, 40],
+    [{ iterations: '201' }, 400],
+    [{ seconds: '0.1' }, 400],
+  ] as const) {
+    t.equal((await benchmarkEmptyShop(t, { ...args, clients: '2' })).warmUp.iterations, expected)
+  }
+})
 
 t.test('the "original" column appears only when it has a value', async t => {
   const formatRuns = (...ps: number[]) => benchmarkText({ ...example, runs: ps.map(p => buildRun(p, 'on', 1, 1)) })

@@ -68,7 +68,7 @@ function measureWithDrift(t: Test, requestMs: Record<string, number>, args: Benc
 
 t.test("drift doesn't look like a difference between identical shops", async t => {
   const { text } = buildBenchmarkReport(await measureWithDrift(t, { on: 0.5, off: 0.5 }))
-  t.equal(text.match(/ (0|-?[12])% ± [1-4]% \(no clear difference\)/g)?.length, 2, text)
+  t.equal(text.match(/ (0|-?[12])% ± [1-4]% \*$/gm)?.length, 2, text)
 })
 
 t.test("drift doesn't change a real saving", async t => {
@@ -85,7 +85,7 @@ t.test("drift doesn't change a real saving", async t => {
 
 t.test('a run that is too short for an interval says so', async t => {
   const { text } = buildBenchmarkReport(await measureWithDrift(t, { on: 0.1, off: 0.5 }, { iterations: '3' }))
-  t.match(text, /\d% \(too few slices for an interval\)/)
+  t.match(text, /\d% \*\n.*\n\* too few slices for an interval\n/s)
 })
 
 t.test("time that the hypervisor stole isn't blamed on other programs", async t => {

@@ -51,7 +51,7 @@ export async function writeLabReport(
 
 type LatencyStats = LatencySummary & Partial<LoadStats>
 
-/** The heading of each latency statistic. The text report and the CSV both have a column for each. */
+/** The heading of each latency statistic. The verbose report and the CSV both have a column for each. */
 const latencyHeadings: Record<keyof LatencySummary, string> = {
   count: 'n',
   mean: 'average',

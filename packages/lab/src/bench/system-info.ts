@@ -26,7 +26,7 @@ export const hasCpuContention = (contention: number | null): boolean =>
 
 export function formatCpuContentionWarning(contention: number | null): string[] {
   if (!hasCpuContention(contention)) return []
-  return [`Warning: other programs used ${formatPercent(contention)} of the CPU time, so these results are unreliable.`]
+  return [`Warning: other programs used ${formatPercent(contention)} of the CPU time, so the times are unreliable.`]
 }
 
 /**

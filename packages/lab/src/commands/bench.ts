@@ -55,7 +55,7 @@ async function runSelectedBenchmark(args: BenchArguments, options: BenchOptions)
   // A CSV file or a plot couldn't say that it's incomplete, so Ctrl-C writes neither.
   const result = await runBenchmark(options, openBenchmarkTarget, partial => {
     progress.clear()
-    return writeLabReport(buildBenchmarkReport(partial), options)
+    return writeLabReport(buildBenchmarkReport(partial, options), options)
   })
-  return { ...buildBenchmarkReport(result), csv: formatBenchmarkCsv(result), plot: buildBenchmarkPlot(result) }
+  return { ...buildBenchmarkReport(result, options), csv: formatBenchmarkCsv(result), plot: buildBenchmarkPlot(result) }
 }

@@ -34,7 +34,7 @@ export async function runEvaluation(file: string, options: BenchOptions): Promis
 function collectFailures(evaluation: EvaluationResult): string[] {
   const { benchmark, comparison, limits, growth, failover, replacement } = evaluation
   const reports = [
-    buildBenchmarkReport(benchmark),
+    buildBenchmarkReport(benchmark, { isVerbose: true }),
     buildLimitsReport(limits, growth),
     buildChaosReport(failover),
     buildCacheReplacementReport(replacement),

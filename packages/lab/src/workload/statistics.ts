@@ -126,10 +126,16 @@ export function estimateRatio(dividend: readonly Slice[], divisor: readonly Slic
   return estimateFromErrors(top.mean / bottom.mean, errors, t99)
 }
 
-/** Returns a remark to print after an estimate whose interval is unknown or includes `neutralValue`. */
-export function formatUnclearNote({ value, ci95 }: Estimate, neutralValue: number): string {
-  if (value === null || ci95 === null) return ' (too few slices for an interval)'
-  return Math.abs(value - neutralValue) > ci95 ? '' : ' (no clear difference)'
+/** Returns a remark on an estimate whose interval is unknown or includes `neutralValue`, or else null. */
+export function findUnclearNote({ value, ci95 }: Estimate, neutralValue: number): string | null {
+  if (value === null || ci95 === null) return 'too few slices for an interval'
+  return Math.abs(value - neutralValue) > ci95 ? null : 'no clear difference'
+}
+
+/** Formats the remark of `findUnclearNote` to follow its estimate. */
+export function formatUnclearNote(estimate: Estimate, neutralValue: number): string {
+  const note = findUnclearNote(estimate, neutralValue)
+  return note === null ? '' : ` (${note})`
 }
 
 /** Computes the mean, percentiles and maximum of a list of times. Nulls are skipped. */

@@ -8,9 +8,9 @@ import {
   roundDeep,
 } from '@bazaar/terminal'
 import { maxTimerDelayMs } from '../../workload/pacing.ts'
-import { formatUnclearNote } from '../../workload/statistics.ts'
+import { findUnclearNote, formatUnclearNote } from '../../workload/statistics.ts'
 import { createLabReport, formatLatencyTable, type LabReport, latencyStatistics } from '../report.ts'
-import { formatSystemInfo } from '../system-info.ts'
+import { formatCpuContentionWarning, formatSystemInfo } from '../system-info.ts'
 import type { BenchmarkResult, BenchmarkRun } from './benchmark.ts'
 
 /** The results of Bazaar's 2023 predecessor, for comparison. Maps the order probability to the mean latency in ms. */
@@ -32,7 +32,7 @@ interface RunFigure {
   isOpenLoopOnly?: true
 }
 
-/** A run's figures besides its latencies. The text report and the CSV both have a column for each. */
+/** A run's figures besides its latencies. The verbose report and the CSV both have a column for each. */
 const runFigures: readonly RunFigure[] = [
   { name: 'perSecond', heading: 'requests/s', format: rate => (rate < 10 ? formatRate(rate) : formatCount(rate)) },
   { name: 'cacheHitRatio', heading: 'hits', format: formatPercent },
@@ -50,10 +50,68 @@ const releasedCsvHeader =
   'lookupAndOrder_ci95,lookupAndOrder_p50,lookupAndOrder_p99,lookupAndOrder_max,' +
   'perSecond,cacheHitRatio,refused,soldOut,errors,lateStarts,missedStarts'
 
-export function buildBenchmarkReport(result: BenchmarkResult): LabReport {
+type Saving = BenchmarkResult['savings'][number]
+
+const mainTableTitle = 'Average time of a lookup and, with probability p, an order (ms)'
+const intervalNote = '± 95%: applies to this run only; another run may differ by more'
+
+export function buildBenchmarkReport(result: BenchmarkResult, { isVerbose } = { isVerbose: false }): LabReport {
+  return createLabReport({
+    sections: isVerbose ? formatVerboseSections(result) : formatSummarySections(result),
+    failures: collectFailures(result),
+    json: buildJson(result),
+  })
+}
+
+/** The default report. It fits a terminal of 80 by 24, even with `--cache both` on a busy machine. */
+function formatSummarySections(result: BenchmarkResult): string[] {
+  const { url, network, savings, runs, disturbance } = result
+  const target = url === null ? [] : [`${url}, network round trip ${formatMs(network.p50)} ms`]
+  const unclearNotes = new Set(
+    savings.filter(saving => isComparable(saving, runs)).flatMap(saving => findUnclearNote(saving, 0) ?? []),
+  )
+  const footnote = unclearNotes.size === 0 ? [] : [`* ${[...unclearNotes].join(', or ')}`]
+
+  return [
+    [formatTitle(result), ...target, ...formatIncompleteNote(result), mainTableTitle],
+    [formatSummaryTable(result), intervalNote, ...footnote],
+    [formatVerification(result), ...formatUnreliableRunNotes(result), ...formatCpuContentionWarning(disturbance)],
+  ].map(lines => lines.join('\n'))
+}
+
+function formatSummaryTable({ runs, savings, ratePerSecond }: BenchmarkResult): string {
+  const columns: [heading: string, format: (run: BenchmarkRun) => string][] = [
+    ['p', run => String(run.p)],
+    [alignLeft('cache'), run => run.cache],
+    ['average', run => formatMs(run.lookupAndOrder.mean)],
+    ['± 95%', run => formatMs(run.lookupAndOrder.ci95)],
+    ['p99', run => formatMs(run.lookupAndOrder.p99)],
+    ['lookup', run => formatMs(run.lookup.mean)],
+    ['order', run => formatMs(run.order.mean)],
+    ['hits', run => formatPercent(run.cacheHitRatio)],
+  ]
+  if (ratePerSecond !== null) {
+    columns.push(['late', run => formatCount(run.lateStarts)], ['missed', run => formatCount(run.missedStarts)])
+  }
+
+  // `--p` may repeat a value, so a saving is found by position: `runs` starts with the cached runs, in the same order.
+  const savingCells = savings.map(saving => formatSaving(saving, runs, findUnclearNote(saving, 0) ? ' *' : ''))
+  if (savings.length > 0) columns.push([alignLeft('time saved'), run => savingCells[runs.indexOf(run)] ?? ''])
+
+  const headings = columns.map(([heading]) => heading)
+  const rows = sortRuns(runs).map(run => columns.map(([, format]) => format(run)))
+  return formatTextTable(headings, rows)
+}
+
+/** Sorting by order probability puts the runs with and without the cache in adjacent rows. */
+const sortRuns = (runs: readonly BenchmarkRun[]): BenchmarkRun[] => runs.toSorted((a, b) => a.p - b.p)
+
+const formatIncompleteNote = ({ incomplete }: BenchmarkResult): string[] =>
+  incomplete === null ? [] : [`INCOMPLETE: the figures until the run was ${incomplete}`]
+
+function formatVerboseSections(result: BenchmarkResult): string[] {
   const { disturbance, ratePerSecond } = result
-  // Sorting by order probability puts the runs with and without the cache in adjacent rows.
-  const runs = result.runs.toSorted((a, b) => a.p - b.p)
+  const runs = sortRuns(result.runs)
 
   const notes = formatUnreliableRunNotes(result)
   if (ratePerSecond !== null) {
@@ -62,23 +120,19 @@ export function buildBenchmarkReport(result: BenchmarkResult): LabReport {
     )
   }
 
-  return createLabReport({
-    sections: [
-      formatHeader(result),
-      `Lookups only (ms)\n\n${formatRequestTable(runs, 'lookup')}`,
-      `Orders only (ms)\n\n${formatRequestTable(runs, 'order')}`,
-      `Throughput, cache hits, and failures\n\n${formatCountsTable(runs, ratePerSecond !== null)}`,
-      ...(result.savings.length === 0 ? [] : [formatSavingsSection(result)]),
-      formatVerification(result),
-      // The main table and its caveats come last, so that they stay on the screen.
-      ...(result.incomplete === null ? [] : [`INCOMPLETE: the figures until the run was ${result.incomplete}`]),
-      formatLookupAndOrderSection(runs),
-      ...(notes.length === 0 ? [] : [notes.join('\n')]),
-    ],
-    disturbance,
-    failures: collectFailures(result),
-    json: buildJson(result),
-  })
+  return [
+    formatHeader(result),
+    `Lookups only (ms)\n\n${formatRequestTable(runs, 'lookup')}`,
+    `Orders only (ms)\n\n${formatRequestTable(runs, 'order')}`,
+    `Throughput, cache hits, and failures\n\n${formatCountsTable(runs, ratePerSecond !== null)}`,
+    ...(result.savings.length === 0 ? [] : [formatSavingsSection(result)]),
+    formatVerification(result),
+    // The main table and its caveats come last, so that they stay on the screen.
+    ...formatIncompleteNote(result),
+    formatLookupAndOrderSection(runs),
+    ...(notes.length === 0 ? [] : [notes.join('\n')]),
+    ...formatCpuContentionWarning(disturbance),
+  ]
 }
 
 function formatLookupAndOrderSection(runs: readonly BenchmarkRun[]): string {
@@ -94,10 +148,10 @@ function formatLookupAndOrderSection(runs: readonly BenchmarkRun[]): string {
   ])
 
   return (
-    `Average time of a lookup and, with probability p, an order (ms)\n\n` +
+    `${mainTableTitle}\n\n` +
     `${formatLatencyTable(['p', alignLeft('cache')], rows, hasOriginal ? ['original'] : [])}\n` +
     (hasOriginal ? originalNote : '') +
-    '± 95%: applies to this run only; another run may differ by more'
+    intervalNote
   )
 }
 
@@ -106,11 +160,18 @@ function formatSavingsSection(result: BenchmarkResult): string {
   return `Time saved by the cache, with 95% confidence for five rows together\n\n${formatTextTable(['p', alignLeft('saved')], rows)}`
 }
 
-export function formatSaving(saving: BenchmarkResult['savings'][number], runs: readonly BenchmarkRun[]): string {
-  if (runs.some(run => run.p === saving.p && isUnreliableRun(run))) return '–'
+const isComparable = ({ p }: Saving, runs: readonly BenchmarkRun[]): boolean =>
+  !runs.some(run => run.p === p && isUnreliableRun(run))
+
+export function formatSaving(
+  saving: Saving,
+  runs: readonly BenchmarkRun[],
+  note = formatUnclearNote(saving, 0),
+): string {
+  if (!isComparable(saving, runs)) return '–'
 
   const interval = saving.ci95 === null ? '' : ` ± ${formatPercent(saving.ci95)}`
-  return `${formatPercent(saving.value)}${interval}${formatUnclearNote(saving, 0)}`
+  return `${formatPercent(saving.value)}${interval}${note}`
 }
 
 function formatRequestTable(runs: readonly BenchmarkRun[], request: 'lookup' | 'order'): string {
@@ -160,15 +221,20 @@ export function formatUnreliableRunNotes({ runs }: BenchmarkResult): string[] {
 
 const formatRate = (perSecond: number): string => Number(perSecond.toPrecision(4)).toLocaleString('en-US')
 
-function formatHeader(result: BenchmarkResult): string {
-  const { url, runs, ratePerSecond, preload, products, seed, machine, network, warmUp } = result
+function formatTitle({ runs, ratePerSecond, preload, products, seed }: BenchmarkResult): string {
   const clients = pluralize(runs[0]?.clients ?? 0, 'client')
   const rate = ratePerSecond === null ? '' : ` at ${formatRate(ratePerSecond)} per second (open loop)`
   const preloaded = preload === 0 ? '' : `, ${pluralize(preload, 'order')} preloaded`
+
+  return `Bazaar bench · ${clients}${rate} · ${pluralize(products, 'product')} · seed ${seed}${preloaded}`
+}
+
+function formatHeader(result: BenchmarkResult): string {
+  const { url, machine, network, warmUp } = result
   const target = url === null ? '' : `${url}, from clients on `
 
   return (
-    `Bazaar bench · ${clients}${rate} · ${pluralize(products, 'product')} · seed ${seed}${preloaded}\n` +
+    `${formatTitle(result)}\n` +
     `${target}${formatSystemInfo(machine)}\n` +
     `network round trip ${formatMs(network.p50)} ms (p50 of ${network.count} connections); ` +
     `${pluralize(warmUp.iterations, 'warm-up iteration')} not counted`

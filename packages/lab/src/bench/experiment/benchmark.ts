@@ -21,8 +21,8 @@ type Session = Awaited<ReturnType<typeof startSession>>
 /** Total warm-up iterations for a new test shop. Until V8 has compiled the code, requests take twice as long. */
 const testShopWarmUpIterations = 20_000
 
-/** Warm-up iterations per client for an existing shop (--url), which is already running and needs only a few. */
-const deployedWarmUpIterations = 200
+/** The most warm-up iterations per client for an existing shop (--url), which is already running. */
+const maxDeployedWarmUpIterations = 200
 const maxWarmUpSeconds = 10
 
 /** A timed run (--url) gets stock for this many times the warm-up's pace, because it runs faster once V8 is warm. */
@@ -104,13 +104,15 @@ function getIncompleteReason(runs: readonly BenchmarkRun[]): 'interrupted' | 'ab
 }
 
 /** The shops take turns here too, so that neither cools down while it waits for the other. */
-async function warmUpShops(sessions: readonly Session[], { url, probabilities, clients }: BenchOptions) {
+async function warmUpShops(sessions: readonly Session[], { url, probabilities, clients, runLength }: BenchOptions) {
   const p = probabilities.some(p => p > 0) ? 0.5 : 0
   const experiments = sessions.map(session =>
     session.createExperiment({ p, ratePerSecond: null, stallDetector: new StallDetector(stallTimeoutsMs.warmUp) }),
   )
 
-  const iterations = url === null ? Math.ceil(testShopWarmUpIterations / clients) : deployedWarmUpIterations
+  // The warm-up's orders stay in an existing shop, so a short run gets a warm-up that is just as short.
+  const deployedIterations = Math.min(maxDeployedWarmUpIterations, runLength.iterations)
+  const iterations = url === null ? Math.ceil(testShopWarmUpIterations / clients) : deployedIterations
   for (const [index, session] of sessions.entries()) {
     await session.addStock((experiments[index] as Experiment).predictOrders(iterations))
   }
@@ -119,7 +121,8 @@ async function warmUpShops(sessions: readonly Session[], { url, probabilities, c
   await runInSlices([experiments], { iterations, seconds: maxWarmUpSeconds }, minSlicesForCi95)
 
   const results = experiments.map(experiment => experiment.getResult())
-  const aborted = results.find(({ givenUp }) => givenUp)
+  // If every lookup fails at once, a short warm-up ends before the stall timeout does.
+  const aborted = results.find(({ givenUp, lookup, errors }) => givenUp || (errors > 0 && lookup.count === 0))
   if (aborted) throw new ConnectionError(`the shop failed while warming up: ${aborted.errorMessages[0]}`)
 
   const counts = results.map(({ iterations, order, errors, errorMessages }) => ({
