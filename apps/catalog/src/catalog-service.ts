@@ -9,6 +9,7 @@ import {
   type SettingValues,
 } from '@bazaar/contract'
 import { buildCatalogApp } from './app.ts'
+import { openAppliedList } from './applied-list.ts'
 import { Catalog } from './catalog.ts'
 import { priceImportKeyPrefix, seedKeyPrefix } from './catalog-product.ts'
 import { ChangeFeed } from './change-feed.ts'
@@ -27,11 +28,13 @@ export interface CatalogServiceOptions extends SettingValues<typeof catalogSetti
   products: readonly SeedProduct[]
   /** True if `products` comes from the owner's own list, false if it has the sample products. */
   hasCustomProducts: boolean
+  isMultiNode: boolean
 }
 
 export async function buildCatalogService(options: CatalogServiceOptions) {
   const { name, dataDirectory, replicas, clock, products, hasCustomProducts, stock: defaultStock } = options
   const initialProducts = products.map(product => ({ quantity: defaultStock, ...product }))
+  const directory = join(dataDirectory, name)
 
   const catalog = new Catalog(new ProductStore(), new ChangeFeed(clock), clock)
   // The app is built last, because it needs the other components. None of them warns before then.
@@ -47,7 +50,8 @@ export async function buildCatalogService(options: CatalogServiceOptions) {
   const keyPrefix = hasCustomProducts ? priceImportKeyPrefix(null) : seedKeyPrefix
   const importDeps = { catalog, commands, clock, products: initialProducts, keyPrefix, isPaused }
   const seeder = new ProductSeeder(importDeps)
-  const listSync = hasCustomProducts ? new ProductListSync(importDeps) : null
+  const appliedList = hasCustomProducts && options.isMultiNode ? await openAppliedList(directory, products, warn) : null
+  const listSync = hasCustomProducts ? new ProductListSync({ ...importDeps, appliedList }) : null
 
   const importProducts = (): void => {
     if (!catalog.isReady || leader.isRemote) return
@@ -71,7 +75,6 @@ export async function buildCatalogService(options: CatalogServiceOptions) {
 
   const app = buildCatalogApp({ name, catalog, follower, listSync, waitsForImport: () => !leader.hasBeenRemote })
 
-  const directory = join(dataDirectory, name)
   await mkdir(directory, { recursive: true, mode: 0o700 })
   const snapshotFile = await SnapshotFile.open({ directory, products: catalog.products, clock, warn })
 

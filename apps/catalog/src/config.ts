@@ -18,6 +18,7 @@ export function readCatalogConfig(variables: Readonly<Record<string, string | un
     dataDirectory: env.BAZAAR_DATA,
     replicaCount: env.BAZAAR_REPLICAS,
     supervised: env.BAZAAR_SUPERVISED === 1,
+    isMultiNode: env.BAZAAR_ON_MACHINES === 1,
     productsFile: env.BAZAAR_PRODUCTS,
   }
 }

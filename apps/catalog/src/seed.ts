@@ -16,6 +16,7 @@ import {
 } from '@bazaar/contract'
 import { ConfigError, createValidator } from '@bazaar/service'
 import Type from 'typebox'
+import type { AppliedList } from './applied-list.ts'
 import type { Catalog } from './catalog.ts'
 import { type CatalogProduct, priceImportKeyPrefix, seedKeyPrefix, titleImportKeyPrefix } from './catalog-product.ts'
 import { buildCommandKey, type CatalogCommandSender, splitIntoRequests } from './command-sender.ts'
@@ -49,6 +50,8 @@ interface ProductListDeps {
    */
   keyPrefix?: string
   isPaused?: () => boolean
+  /** Only on a cluster node. */
+  appliedList?: AppliedList | null
 }
 
 /** Writes a list of products into the log, and retries until all of them are there. */
@@ -149,10 +152,16 @@ export class ProductListSync extends ProductImportJob {
 
   protected override async attempt(): Promise<boolean> {
     this.#isFinished = false
-    const { catalog, products } = this.deps
+    const { catalog, products, appliedList } = this.deps
     if (!catalog.products.isSeeded) return false
 
     const rows = matchRows(products, catalog.products)
+    if (appliedList?.isApplied()) {
+      this.#changes ??= { ...summarizeChanges(rows, catalog.products), added: [], repriced: [] }
+      this.#isFinished = true
+      return true
+    }
+
     this.#changes ??= summarizeChanges(rows, catalog.products)
 
     const importableRows = rows.filter(row => !this.#rejectedNames.has(row.imported.name))
@@ -160,8 +169,11 @@ export class ProductListSync extends ProductImportJob {
     for (const batch of splitIntoRequests(pendingCommands)) await this.#send(batch)
 
     // The import is finished only once the catalog has seen every change in the log.
-    this.#isFinished = pendingCommands.length === 0
-    return this.#isFinished
+    if (pendingCommands.length > 0) return false
+
+    if (appliedList) await appliedList.markApplied()
+    this.#isFinished = true
+    return true
   }
 
   async #send(batch: readonly Command[]): Promise<void> {

@@ -26,6 +26,8 @@ export const localFiles = {
   lostEntries: { path: 'order-*/lost*', isSecret: false, isBackedUp: false },
   /** A cache of the products, computed from the log. */
   catalogSnapshot: { path: 'catalog-*/catalog.json', isSecret: false, isBackedUp: false },
+  /** On a cluster node: a hash of the product file that the catalog has last applied in full. */
+  appliedProducts: { path: 'catalog-*/applied-products', isSecret: false, isBackedUp: false },
 
   ownerToken: { path: 'admin-token', isSecret: true, isBackedUp: false },
   /** The keys that encrypt secrets. Backups have their records instead, which are wrapped with the owner's token. */
