@@ -1,4 +1,4 @@
-import { frontendSettings } from '@bazaar/contract'
+import { frontendSettings, parseNodeAddress } from '@bazaar/contract'
 import { commonEnvSchema, readConfig, readSettingsFromEnv } from '@bazaar/service'
 import Type from 'typebox'
 
@@ -9,6 +9,8 @@ const FrontendEnv = Type.Object({
   /** The number of sockets that systemd passes. Children inherit it, so it only counts if `LISTEN_PID` is our id. */
   LISTEN_FDS: Type.Integer({ minimum: 0, default: 0 }),
   LISTEN_PID: Type.Integer({ minimum: 0, default: 0 }),
+  /** On a cluster node: the value of `--machines`, so that an alert can name a replica's node. */
+  BAZAAR_MACHINES: Type.String({ default: '' }),
   /** 1 if the shop sells its own products instead of the samples. */
   BAZAAR_OWN_PRODUCTS: Type.Integer({ minimum: 0, maximum: 1, default: 0 }),
   /** The name of the supervisor's socket, which lets the admin kill processes. Empty if that isn't allowed. */
@@ -35,6 +37,7 @@ export function readFrontendConfig(variables: Readonly<Record<string, string | u
     replicaCount: env.BAZAAR_REPLICAS,
     supervised: env.BAZAAR_SUPERVISED === 1,
     isMultiNode: env.BAZAAR_ON_MACHINES === 1,
+    nodeNames: env.BAZAAR_MACHINES.split(',').flatMap(address => parseNodeAddress(address.trim())?.name ?? []),
     inheritedSockets: env.LISTEN_PID === process.pid ? env.LISTEN_FDS : env.BAZAAR_INHERITED_SOCKETS,
     hasOwnProducts: env.BAZAAR_OWN_PRODUCTS === 1,
     supervisorName: env.BAZAAR_SUPERVISOR,

@@ -67,6 +67,7 @@ t.test("the sidebar warns of any problem, and reports an outage only if the shop
     ['order-1', [up, up, down], '1 of 3 replicas are down'],
     ['order-1', [up, full, full], 'The shop can’t take orders: the disk is full'],
     [null, [up, up, down], 'Orders are briefly delayed'],
+    [null, [up, { role: 'learner' }, down], 'The shop can’t take orders: 1 of 3 replicas are down'],
     [null, [up, down], 'The shop can’t take orders: 1 of 2 replicas are down'],
     [null, [troubled], 'The shop can’t take orders: no database'],
   ]) {

@@ -12,6 +12,8 @@ export interface FeatureConfig extends SettingValues<typeof frontendSettings> {
   /** Null without HTTPS. */
   readonly keyPair: KeyPairFiles | null
   readonly isClassroom: boolean
+  /** The names in `--machines`, in their order. */
+  readonly nodeNames: readonly string[]
 }
 
 /**

@@ -110,6 +110,7 @@ function buildFrontendEnv(settings: ClusterSettings, dataDir: string): Record<st
     ADMIN_TOKEN: settings.adminToken,
   }
   if (settings.isDemo || settings.isClassroom) env.BAZAAR_SUPERVISOR = controlSocketName
+  if (settings.machines.length > 0) env.BAZAAR_MACHINES = settings.machines.join(',')
 
   return env
 }

@@ -7,12 +7,12 @@ import { alertRoutes } from './routes.ts'
 import { ShopWatch } from './shop-watch.ts'
 
 /** Serves the alerts of all features, and adds those about the servers themselves. */
-export const setUpAlerts: FeatureSetup = () => createAlertsFeature
+export const setUpAlerts: FeatureSetup = config => core => createAlertsFeature(core, config.nodeNames)
 
-function createAlertsFeature(core: FeatureContext): Feature {
+function createAlertsFeature(core: FeatureContext, nodeNames: readonly string[]): Feature {
   const { alerts, access } = core
   const { records } = core.shared
-  const shopWatch = new ShopWatch(core)
+  const shopWatch = new ShopWatch(core, nodeNames)
 
   const countByKind = () => {
     const { latest } = alerts

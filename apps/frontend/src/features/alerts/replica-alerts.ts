@@ -1,6 +1,6 @@
 import type { ClusterStatus } from '@bazaar/client'
 import type { Alert, BazaarError } from '@bazaar/contract'
-import { isPostgresBacked } from '@bazaar/contract'
+import { getProcessName, isPostgresBacked } from '@bazaar/contract'
 import { Onsets } from './onsets.ts'
 
 /** How long an outage lasts before it has an alert. A restart or a leader election takes a few seconds at most. */
@@ -14,18 +14,26 @@ type Problem = Pick<Alert, 'cause' | 'subject' | 'detail' | 'message'>
 /** Reports order replicas that stay down or disconnected, and a shop that can't take orders for another reason. */
 export class ReplicaAlerts {
   readonly #onsets = new Onsets()
+  readonly #nodeNames: readonly string[] | undefined
+
+  /** `nodeNames` is undefined outside a cluster. It's empty if a supervisor before version 1.11 started this node. */
+  constructor(nodeNames?: readonly string[]) {
+    this.#nodeNames = nodeNames
+  }
 
   observe({ replicas }: Pick<ClusterStatus, 'replicas'>, readinessError: BazaarError | null, now: number): Alert[] {
     const running = replicas.filter(replica => replica.role !== 'down')
     const downNames = replicas.filter(({ role }) => role === 'down').map(({ name }) => name)
     const isClosed = readinessError !== null && readinessError.reason !== 'STANDBY'
-    const hasQuorum = isPostgresBacked(running) || running.length > replicas.length / 2
+    const voters = running.filter(({ role, diskFull }) => role !== 'learner' && !diskFull)
+    const hasQuorum = isPostgresBacked(running) || voters.length > replicas.length / 2
 
-    // A lost quorum and a full disk have their own alerts.
-    const isExplained = !hasQuorum || running.some(({ diskFull, isStalled }) => diskFull || isStalled)
+    // A full disk has its own alert, and the alert of a replica that is down says if the quorum is lost.
+    const hasFullDisk = running.some(({ diskFull, isStalled }) => diskFull || isStalled)
+    const isExplained = hasFullDisk || (!hasQuorum && downNames.length > 0)
     const problems = new Map<string, Problem>()
     if (isClosed && !isExplained) problems.set(wholeShop, describeOutage(readinessError.message))
-    for (const name of downNames) problems.set(name, describeReplica(name, hasQuorum))
+    for (const name of downNames) problems.set(name, describeReplica(name, hasQuorum, this.#nodeNames))
     for (const { name, trouble } of running) {
       if (!isClosed && trouble !== undefined) problems.set(name, describeDisconnectedReplica(name, trouble))
     }
@@ -40,9 +48,14 @@ export class ReplicaAlerts {
   }
 }
 
-function describeReplica(name: string, hasQuorum: boolean): Problem {
+function describeReplica(name: string, hasQuorum: boolean, nodeNames: readonly string[] | undefined): Problem {
   const effect = hasQuorum ? 'The shop still takes orders, but has less protection.' : "The shop can't take orders."
-  const fix = `Check that its server is running, and see why it stopped with bazaar logs ${name}.`
+  const nodeName = nodeNames?.find((_, index) => getProcessName('order', index + 1) === name)
+  const node = nodeName === undefined ? 'its node' : `node ${nodeName}`
+  const fix =
+    nodeNames === undefined
+      ? `Check that its server is running, and see why it stopped with bazaar logs ${name}.`
+      : `Check that ${node} is running, and run bazaar logs ${name} there to see why the replica stopped.`
 
   return {
     cause: hasQuorum ? 'degraded' : 'no-quorum',

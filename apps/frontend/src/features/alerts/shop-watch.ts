@@ -58,7 +58,7 @@ export interface ShopWatchDeps extends BackgroundDeps {
 export class ShopWatch {
   readonly sources: AlertSource[] = [() => this.#listPauses()]
   readonly #deps: ShopWatchDeps
-  readonly #replicaAlerts = new ReplicaAlerts()
+  readonly #replicaAlerts: ReplicaAlerts
   readonly #diskAlerts = new DiskAlerts()
   readonly #readErrorAlerts = new ReadErrorAlerts()
   readonly #onsets = { paused: new Onsets(), locked: new Onsets(), open: new Onsets(), worthKeeping: new Onsets() }
@@ -67,8 +67,9 @@ export class ShopWatch {
   #hasOrders = false
   #hasOwnProducts = false
 
-  constructor(deps: ShopWatchDeps) {
+  constructor(deps: ShopWatchDeps, nodeNames: readonly string[] = []) {
     this.#deps = deps
+    this.#replicaAlerts = new ReplicaAlerts(deps.nodeNumber === undefined ? undefined : nodeNames)
 
     // In a classroom demo, students kill replicas on purpose, and nothing is real.
     if (deps.isClassroom) return

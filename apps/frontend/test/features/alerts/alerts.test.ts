@@ -66,6 +66,27 @@ t.test('a replica has an alert only if it stays down', async t => {
   t.strictSame(replicas.observe(createStatus({}, {}, {}), null, 3 * outageGraceMs), [], 'they are all back')
 })
 
+t.test("a replica that can't vote is no part of a majority, and the advice names the node", async t => {
+  const listMessages = (nodeNames: string[] | undefined, status: ClusterStatus) => {
+    const replicas = new ReplicaAlerts(nodeNames)
+    const error = new BazaarError('NO_QUORUM', 'no leader')
+    replicas.observe(status, error, 0)
+    return replicas.observe(status, error, outageGraceMs).map(({ message }) => message)
+  }
+  const learner = { role: 'learner' } as const
+  const outage = "Replica order-2 is down. The shop can't take orders."
+
+  t.strictSame(listMessages(['a', 'b', 'c'], createStatus({}, null, learner)), [
+    `${outage} Check that node b is running, and run bazaar logs order-2 there to see why the replica stopped.`,
+  ])
+  t.strictSame(listMessages([], createStatus({}, null, { diskFull: true })), [
+    `${outage} Check that its node is running, and run bazaar logs order-2 there to see why the replica stopped.`,
+  ])
+  t.strictSame(listMessages(undefined, createStatus({}, learner, learner)), [
+    "The shop can't take orders (no leader). Check the servers and any database with bazaar status and bazaar logs.",
+  ])
+})
+
 t.test("a follower that can't connect to the database has an alert with the reason", async t => {
   const replicas = new ReplicaAlerts()
   const status = createStatus({}, { trouble: 'the database has two primaries' }, {})

@@ -30,8 +30,9 @@ function describeHealth(status: Cluster | null): ShopHealth {
 function describeClusterHealth({ leader, replicas, catalogs }: Cluster): ShopHealth {
   const liveReplicas = replicas.filter(replica => replica.role !== 'down')
   const downCount = replicas.length - liveReplicas.length
+  const voterCount = liveReplicas.filter(({ role }) => role !== 'learner').length
   // With PostgreSQL, one replica is enough.
-  const hasTooFewReplicas = !isPostgresBacked(liveReplicas) && downCount * 2 >= replicas.length
+  const hasTooFewReplicas = !isPostgresBacked(liveReplicas) && downCount > 0 && voterCount * 2 <= replicas.length
 
   const problem = liveReplicas.find(replica => replica.trouble !== undefined)?.trouble
   if (leader === null && problem !== undefined) {

@@ -114,7 +114,8 @@ function describeCluster({ leader, replicas, catalogs }: Cluster, canRunLoadTest
   }
 
   const quorum = isInDatabase ? 1 : Math.floor(replicas.length / 2) + 1
-  if (leader === null && replicas.length - downNames.length < quorum) {
+  const voterCount = running.filter(({ role }) => role !== 'learner').length
+  if (leader === null && downNames.length > 0 && voterCount < quorum) {
     return {
       title: t('{count} replicas are down. Orders are waiting.', { count: downNames.length }),
       subtitle: t('Start or resume one. Confirmed orders are safe.'),
