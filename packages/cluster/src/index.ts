@@ -24,8 +24,15 @@ export { defaultClusterSettings, startCluster } from './cluster.ts'
 export type { ClusterControl, ProcessAction } from './control/control.ts'
 export { connectCluster, isShopRunning, withRestartLock } from './control/control-client.ts'
 export { fetchKeptFormat } from './control/kept-format.ts'
-export { fetchLogFormat, type ProcessStatus, type SupervisorStatus, sendProcessRequest } from './control/status.ts'
+export {
+  fetchLogFormat,
+  fetchReadiness,
+  type ProcessStatus,
+  type SupervisorStatus,
+  sendProcessRequest,
+} from './control/status.ts'
 export { getRecoveryAdvice } from './control/wait-until-ready.ts'
+export { shareAdminToken } from './nodes/node-drift.ts'
 export { isCrashLooping } from './supervisor/crash-loop.ts'
 export type { ProcessState, SupervisorNotice } from './supervisor/managed-process.ts'
 export { maxLogFileBytes } from './supervisor/process-output.ts'

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs'
 import { isAloneWithoutRecords, OrderClient } from '@bazaar/client'
-import { findUnits, rotateAdminToken } from '@bazaar/cluster'
+import { ClusterError, findUnits, nodeFilePath, rotateAdminToken, shareAdminToken } from '@bazaar/cluster'
 import {
   BazaarError,
   getProcessNames,
@@ -15,6 +15,7 @@ import {
 import {
   addToken,
   isMultiServerDirectory,
+  pathExists,
   readTokenChanges,
   readTokens,
   readTokenUsage,
@@ -86,15 +87,27 @@ export const tokenCommand = defineCommand({
 
     if (action === 'remove') return removeEverywhere(dataDirectory, name)
 
-    if (action === 'add') printToken(await addToken(dataDirectory, name, parsePermissions(args.may)))
-    else printToken(await renewToken(dataDirectory, name, args.keepOld))
+    const token =
+      action === 'add'
+        ? await addToken(dataDirectory, name, parsePermissions(args.may))
+        : await renewToken(dataDirectory, name, args.keepOld)
+    printToken(token)
 
+    if (name === ownerTokenName) return shareWithNodes(dataDirectory, token)
     if (await waitUntilShared(dataDirectory, name)) return
 
     const risk = action === 'renew' ? ', and they still accept the old one' : ''
     console.error(`bazaar: other servers don't know the new token yet${risk}; ${describeDelay(dataDirectory)}`)
   },
 })
+
+async function shareWithNodes(dataDirectory: string, token: string): Promise<void> {
+  const problems = pathExists(nodeFilePath(dataDirectory)) ? await shareAdminToken(dataDirectory, token) : []
+  if (problems.length === 0) return
+
+  const risk = "some nodes may still accept the old token, and after a restart, they can't connect to the others"
+  throw new ClusterError('WRONG_STATE', [`${risk}:`, ...problems].join('\n  '))
+}
 
 async function removeEverywhere(dataDirectory: string, name: string): Promise<void> {
   // A retry finds the token gone from this server, although its removal may still be waiting.

@@ -20,7 +20,7 @@ import {
 } from '@bazaar/terminal'
 import { columnOption, loadColumnMappings, parseColumnOptions, saveColumnMappings } from '../products/product-file.ts'
 import { checkBackupOption } from '../startup/backup-option.ts'
-import { isLoopback, printBannerWhenReady, printStartupBanner } from '../startup/banner.ts'
+import { isLoopback, printStartupBanner } from '../startup/banner.ts'
 import { isDetached, rotateDetachedLog, startDetached } from '../startup/detach.ts'
 import { checkEnvironmentVariables, warnAboutOldNode, warnAboutOtherOwner } from '../startup/environment.ts'
 import { createEventFormatter } from '../startup/event-formatter.ts'
@@ -203,14 +203,11 @@ async function runShop(options: ShopOptions, productNotes: readonly string[]): P
     const cluster = await startCluster(clusterOptions).finally(() => progress.abort())
     hasStarted = true
 
-    await printStartupBanner(cluster, options).catch(async error => {
+    await printStartupBanner(cluster, options, signal).catch(async error => {
       await cluster.stop()
       throw error
     })
     notifyReady()
-
-    const isWaitingForNodes = options.machine !== '' && cluster.standbyReason !== null
-    if (isWaitingForNodes) void printBannerWhenReady(cluster, options, signal)
 
     await shutdownRequested
     console.log('stopping; press Ctrl-C again to force')

@@ -1,8 +1,15 @@
 import { FrontendClient, getNetworkUrls } from '@bazaar/client'
-import { type Cluster, type ClusterSettings, describeService, formatShopCommand } from '@bazaar/cluster'
+import {
+  type Cluster,
+  type ClusterSettings,
+  describeService,
+  formatShopCommand,
+  getOrCreateAdminToken,
+} from '@bazaar/cluster'
 import { maxGracePeriodSeconds, pollUntil } from '@bazaar/contract'
 import type { SkippedProduct } from '@bazaar/products'
 import { describePause, fetchShopSummary, formatCurl, formatTokenExpression } from '../shop/shop-summary.ts'
+import { fetchWaitingHint, watchForLostMajority } from '../shop/waiting-node.ts'
 import { createLocalSignInLink, isStdoutJournal } from '../sign-in/create-link.ts'
 import { findUnitByPid } from '../systemd/unit-state.ts'
 import { isDetached } from './detach.ts'
@@ -12,18 +19,18 @@ import { describeSeedChanges } from './seed-changes.ts'
 /** How long the banner waits for the frontend to load the shop's records. That usually takes milliseconds. */
 const summaryTimeoutMs = 30_000
 
-const waitingForNodesHint =
-  'the shop opens once a majority of nodes are running; a new shop, or a node without data, needs all of them once\n' +
-  '  to move an existing shop here, give each node a copy of its data directory'
-
 type BannerOptions = Pick<
   ClusterSettings,
   'host' | 'isClassroom' | 'adminToken' | 'tlsCert' | 'products' | 'machine' | 'publicUrl'
 > & { skippedProducts: readonly SkippedProduct[] }
 
-/** Prints how to use the shop and how to stop it. Scripts wait for the `ready` or `standby` line. */
-export async function printStartupBanner(cluster: Cluster, options: BannerOptions): Promise<void> {
+/**
+ * Prints how to use the shop and how to stop it. Scripts wait for the `ready` or `standby` line. A cluster node may
+ * first print only `waiting`. It then prints the full banner once the shop is ready, unless `signal` has aborted.
+ */
+export async function printStartupBanner(cluster: Cluster, options: BannerOptions, signal: AbortSignal): Promise<void> {
   const { url, data: dataDirectory, standbyReason } = cluster
+  const waitingHint = options.machine !== '' && standbyReason !== null ? await fetchWaitingHint(cluster) : null
   if (options.products?.length && standbyReason === null) {
     for (const line of await describeSeedChanges(cluster, options.skippedProducts)) console.log(`  products: ${line}`)
   }
@@ -31,25 +38,32 @@ export async function printStartupBanner(cluster: Cluster, options: BannerOption
   if (options.isClassroom) await printClassroomBanner(cluster, options)
   else if (standbyReason === null) await printShopBanner(cluster, options)
   else if (options.machine === '') console.log(`standby ${url}\n  ${standbyReason}`)
-  else console.log(`waiting ${url}\n  ${standbyReason}\n  ${waitingForNodesHint}`)
+  else console.log(`waiting ${url}\n  ${standbyReason}\n  ${waitingHint}`)
 
   const orderAccessWarning = await describeUnsharedOrderAccess(dataDirectory, standbyReason === null)
   if (orderAccessWarning !== null) console.log(`  note:  ${orderAccessWarning}`)
 
   console.log(`  stop:  ${describeHowToStop(dataDirectory)}`)
+  if (waitingHint === null) return
+
+  // Failing to print the second banner must not stop the shop.
+  void printBannerWhenReady(cluster, options, waitingHint, signal).catch(error => console.log(error.message))
 }
 
-/** A cluster node first prints only "waiting". This prints the full banner once the shop is ready. */
-export async function printBannerWhenReady(
+async function printBannerWhenReady(
   cluster: Cluster,
   options: BannerOptions,
+  shownHint: string,
   signal: AbortSignal,
 ): Promise<void> {
-  await pollUntil(async () => signal.aborted || (await cluster.readiness()).state === 'ready', Number.POSITIVE_INFINITY)
-  if (signal.aborted) return
+  const waiting = new AbortController()
+  const isWaitOver = async () => signal.aborted || (await cluster.readiness()).state === 'ready'
+  await Promise.all([
+    pollUntil(isWaitOver, Number.POSITIVE_INFINITY).finally(() => waiting.abort()),
+    watchForLostMajority(cluster, shownHint, waiting.signal),
+  ])
 
-  // Failing to print the banner must not stop the shop.
-  await printStartupBanner({ ...cluster, standbyReason: null }, options).catch(error => console.log(error.message))
+  if (!signal.aborted) await printStartupBanner({ ...cluster, standbyReason: null }, options, signal)
 }
 
 export function isLoopback(host: string): boolean {
@@ -67,7 +81,10 @@ async function printShopBanner(cluster: Cluster, options: BannerOptions): Promis
   const tokenFile = `${cluster.data}/admin-token`
   const isTokenFromEnv = options.adminToken !== ''
   const tokenExpression = formatTokenExpression(cluster.data, isTokenFromEnv)
-  const productName = await fetchFirstProductName(cluster)
+
+  // The file is read again, because another node may have renewed the token while this one was waiting.
+  const adminToken = options.adminToken || (await getOrCreateAdminToken(cluster.data))
+  const productName = await fetchFirstProductName(url, adminToken)
   const summary = await pollUntil(() => fetchShopSummary(url, summaryTimeoutMs), summaryTimeoutMs)
   const { hasStore = false, orders = cluster.orders, isPaused = false } = summary ?? {}
 
@@ -121,7 +138,7 @@ async function printOwnerLink(label: string, { data: dataDirectory }: Cluster): 
   for (const note of notes) console.log(' '.repeat(label.length) + note)
 }
 
-async function fetchFirstProductName({ url, adminToken }: Cluster): Promise<string | undefined> {
+async function fetchFirstProductName(url: string, adminToken: string): Promise<string | undefined> {
   const frontend = new FrontendClient(url, 1)
   const page = await frontend.listProducts({ limit: 1 }, { token: adminToken }).finally(() => frontend.close())
   return page.data[0]?.name

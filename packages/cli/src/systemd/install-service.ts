@@ -12,6 +12,7 @@ import {
 import type { ColumnOverrides } from '@bazaar/products'
 import { enterDataDirectory, formatErrorForTerminal } from '@bazaar/terminal'
 import { saveColumnMappings } from '../products/product-file.ts'
+import { describeWaitingNode } from '../shop/waiting-node.ts'
 import {
   activateCaddy,
   assertProxyPortsFree,
@@ -77,8 +78,17 @@ export async function installService(plan: ServicePlan): Promise<void> {
   if (domain !== '') installCaddyDropIn()
   else if (savedDomain !== '') removeCaddyDropIn()
 
-  console.log(`the shop is running as bazaar.service; view its logs with: ${describeService().logsCommand}`)
-  if (domain !== '') await reportCertificate(domain)
+  await reportStart(unit.dataDirectory, domain)
+}
+
+export async function reportStart(dataDirectory: string, domain: string): Promise<void> {
+  const waitingReason = await describeWaitingNode(dataDirectory)
+  const logsHint = `view its logs with: ${describeService().logsCommand}`
+
+  if (waitingReason === null) console.log(`the shop is running as bazaar.service; ${logsHint}`)
+  else console.log(`bazaar.service has started, but is waiting for the other nodes; ${logsHint}\n${waitingReason}`)
+
+  if (domain !== '') await reportCertificate(domain, waitingReason === null ? 'ready' : 'waiting')
 }
 
 async function assertNoOtherSupervisor(dataDirectory: string): Promise<void> {
@@ -136,7 +146,7 @@ function reportFailedRollback(error: unknown): void {
   console.error(`bazaar: can't restore the previous service: ${formatErrorForTerminal(error)}`)
 }
 
-async function reportCertificate(domain: string): Promise<void> {
+async function reportCertificate(domain: string, state: 'ready' | 'waiting'): Promise<void> {
   console.log(`waiting for the certificate of ${domain}`)
 
   if (!(await waitForCertificate(domain))) {
@@ -147,7 +157,7 @@ async function reportCertificate(domain: string): Promise<void> {
     return
   }
 
-  console.log(`ready https://${domain}`)
+  console.log(`${state} https://${domain}`)
   if (isPrivateDomain(domain)) {
     console.log(`  this isn't a public domain, so browsers warn until they trust ${internalRootPath}`)
   }

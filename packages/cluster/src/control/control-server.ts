@@ -13,9 +13,12 @@ const httpStatusByReason: Record<string, number> = {
   NOT_RUNNING: 503,
 }
 
+/** Only the socket that other nodes reach has `setAdminToken`. */
+export type ServedControl = ClusterControl & { setAdminToken?(token: string): Promise<void> }
+
 /** Serves the supervisor's HTTP API on a Unix socket. Throws `ALREADY_RUNNING` if another supervisor has the socket. */
 export async function startControlServer(dataDir: string, socketName = controlSocketName) {
-  let control: ClusterControl | null = null
+  let control: ServedControl | null = null
   let lockQueue: Promise<unknown> = Promise.resolve()
 
   // `GET /turn` is a lock that lets only one command at a time restart processes. Sending the response headers grants
@@ -36,7 +39,7 @@ export async function startControlServer(dataDir: string, socketName = controlSo
   }
 
   return {
-    serve(newControl: ClusterControl): void {
+    serve(newControl: ServedControl): void {
       control = newControl
     },
     async close(): Promise<void> {
@@ -48,7 +51,7 @@ export async function startControlServer(dataDir: string, socketName = controlSo
 }
 
 async function handleRequest(
-  control: ClusterControl | null,
+  control: ServedControl | null,
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> {
@@ -69,10 +72,15 @@ async function handleRequest(
 }
 
 /** Runs the requested action and returns the response body, or null if there is no such route. */
-async function dispatch(control: ClusterControl, request: IncomingMessage): Promise<unknown> {
+async function dispatch(control: ServedControl, request: IncomingMessage): Promise<unknown> {
   const url = URL.parse(request.url ?? '/', 'http://supervisor')
   if (url === null) return null
   if (request.method === 'GET' && url.pathname === '/status') return control.status()
+  if (request.method === 'POST' && url.pathname === '/admin-token' && control.setAdminToken) {
+    // The token is in a header, because an older release repeats an unknown URL in its error.
+    await control.setAdminToken(String(request.headers['admin-token']))
+    return {}
+  }
 
   const [, name, action] = /^\/processes\/([^/]*)\/([a-z]+)$/.exec(url.pathname) ?? []
   if (request.method !== 'POST' || name === undefined || !processActions.includes(action as ProcessAction)) return null

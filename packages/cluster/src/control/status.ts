@@ -53,7 +53,8 @@ export interface SupervisorStatus {
   processes: ProcessStatus[]
   /** Only in a multi-node shop: this node's name. In `machines`, `trouble` says why a node is unreachable. */
   machine?: string
-  machines?: { name: string; trouble: string | null }[]
+  /** `differs` says whether a node's owner's token or product file differs from this node's. Omitted if neither does. */
+  machines?: { name: string; trouble: string | null; differs?: ('token' | 'products')[] }[]
 }
 
 /** The newest log format that any replica of a running shop reports. Throws `NO_LEADER` if none responds. */
@@ -163,7 +164,7 @@ export interface Readiness {
   message: string | null
 }
 
-export async function fetchReadiness(url: string, timeoutMs: number, token: string): Promise<Readiness> {
+export async function fetchReadiness(url: string, timeoutMs: number, token?: string): Promise<Readiness> {
   const headers = { 'x-request-id': readinessProbeId }
   const response = await sendProcessRequest(url, '/ready', { timeoutMs, token, headers }).catch(() => null)
   if (response?.status === 200) return { state: 'ready', message: null }

@@ -77,7 +77,7 @@ function describeState({ name, state, lastError, heapProblem }: ManagedProcess):
 }
 
 /** Recovery advice if most replicas are non-voting, so that no leader can be elected; otherwise null. */
-export function getRecoveryAdvice({ data: dataDir, processes }: SupervisorStatus): string | null {
+export function getRecoveryAdvice({ data: dataDir, processes, machine }: SupervisorStatus): string | null {
   const replicas = processes.filter(({ name }) => getServiceName(name) === 'order')
   const learners = replicas.filter(({ role }) => role === 'learner')
 
@@ -85,6 +85,9 @@ export function getRecoveryAdvice({ data: dataDir, processes }: SupervisorStatus
   const isNewShop = replicas.every(({ lastIndex }) => (lastIndex ?? 0) === 0)
   if (isNewShop || learners.length <= replicas.length / 2) return null
 
-  const command = formatShopCommand(dataDir, 'recover')
-  return `too few voting replicas to elect a leader; to open the shop with the remaining data, run: ${command}`
+  const remedy =
+    machine === undefined
+      ? `run: ${formatShopCommand(dataDir, 'recover')}`
+      : `see "After losing two nodes' disks" in docs/operations/cluster.md`
+  return `too few voting replicas to elect a leader; to open the shop with the remaining data, ${remedy}`
 }

@@ -5,13 +5,8 @@ import { ClusterError, throwUnknownProcess } from '../base/errors.ts'
 import { getNodeProcessNames } from '../base/topology.ts'
 import type { ProcessGroup } from '../control/control.ts'
 import { createRemoteActionRunner } from '../control/control-client.ts'
-import {
-  fetchProcessStatus,
-  type ProcessStatus,
-  type SupervisorStatus,
-  sendStatusRequest,
-  statusTimeoutMs,
-} from '../control/status.ts'
+import { fetchProcessStatus, type ProcessStatus, sendStatusRequest, statusTimeoutMs } from '../control/status.ts'
+import { listDrift, type NodeStatus } from './node-drift.ts'
 import type { ClusterNode, ClusterNodes } from './nodes.ts'
 
 /** Controls the processes of all nodes through their supervisors. */
@@ -22,13 +17,13 @@ export function createMultiNodeProcessGroup(
 ): ProcessGroup {
   const processNames = all.flatMap(({ number }) => getNodeProcessNames(number))
 
-  const fetchNodeProcesses = async (node: ClusterNode): Promise<ProcessStatus[]> => {
+  const fetchNodeStatus = async (node: ClusterNode): Promise<Pick<NodeStatus, 'processes' | 'digests'>> => {
     const target = socketPath(dataDir, nodeControlSocketName(node.number))
     const response = await sendStatusRequest(target, 2 * statusTimeoutMs + maxRoundTripMs)
-    const reported = (response?.body as Partial<SupervisorStatus> | undefined)?.processes
+    const reported = response?.body as Partial<NodeStatus> | undefined
 
-    const processes = reported ?? (await listAsDown(node))
-    return processes.map(process => ({ ...process, machine: node.name }))
+    const processes = reported?.processes ?? (await listAsDown(node))
+    return { processes: processes.map(process => ({ ...process, machine: node.name })), digests: reported?.digests }
   }
 
   const listAsDown = ({ number }: ClusterNode): Promise<ProcessStatus[]> =>
@@ -38,12 +33,13 @@ export function createMultiNodeProcessGroup(
 
   return {
     async status() {
-      const processes = (await Promise.all(all.map(fetchNodeProcesses))).flat()
-      return {
-        processes,
-        machine: local.name,
-        machines: all.map(({ name }) => ({ name, trouble: disconnectReasons.get(name) ?? null })),
-      }
+      const statuses = await Promise.all(all.map(fetchNodeStatus))
+      const machines = all.map(({ name }, index) => {
+        const differs = listDrift(statuses[local.number - 1]?.digests, statuses[index]?.digests)
+        return { name, trouble: disconnectReasons.get(name) ?? null, ...(differs.length > 0 && { differs }) }
+      })
+
+      return { processes: statuses.flatMap(({ processes }) => processes), machine: local.name, machines }
     },
     async runAction(action, name, keepDown) {
       const node =
