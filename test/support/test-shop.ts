@@ -77,6 +77,8 @@ export class TestShop {
   /** Goes in front of every command, for example `runAsNobodyPrefix`. */
   commandPrefix: readonly string[] = []
   url = ''
+  /** What `up` has printed since the last start in the foreground. */
+  output = ''
   readonly #args: readonly string[]
   #foregroundSupervisor: ChildProcess | null = null
   #productCount = 0
@@ -112,17 +114,17 @@ export class TestShop {
     this.#foregroundSupervisor = supervisor
 
     this.url = await new Promise((resolve, reject) => {
-      let output = ''
+      this.output = ''
       const collect = (text: string): void => {
-        output += text
-        const url = /^(?:ready|standby|waiting) (http\S+)\n/m.exec(output)?.[1]
+        this.output += text
+        const url = /^(?:ready|standby|waiting) (http\S+)\n/m.exec(this.output)?.[1]
         if (url !== undefined) resolve(url)
       }
 
       supervisor.stdout.setEncoding('utf8').on('data', collect)
       supervisor.stderr.setEncoding('utf8').on('data', collect)
       supervisor.once('error', reject).once('exit', status => {
-        reject(new Error(`bazaar up exited with status ${status}: ${output}`))
+        reject(new Error(`bazaar up exited with status ${status}: ${this.output}`))
       })
     })
   }

@@ -19,6 +19,7 @@ const excludedCommands: [pattern: RegExp, reason: string][] = [
   [/hooks resume$/, 'it needs a paused shop, which test/api/webhooks.test.ts has'],
   [/login --url https:/, 'the URL is on another host; test/cli/operations.test.ts signs in to its own shop by URL'],
   [/--machines /, 'it needs other hosts; test/cluster/three-nodes.test.ts has three'],
+  [/\bresized\b/, 'test/cluster/node-upkeep.test.ts runs them on a cluster'],
   [/all\.copy|\bbooks\b|up -d --port 0/, 'test/cli/archive.test.ts runs them on a shop with old orders'],
   [/orders --tracking |"tracking":/, 'they need orders to ship, which test/store/shipping.test.ts has'],
   [/bazaar up .*--backup-to /, 'test/cli/nightly-backups.test.ts runs it and waits for the backups'],

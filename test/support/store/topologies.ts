@@ -60,7 +60,7 @@ export async function startTwoServersOnPostgres(t: Test, options: ShopOptions): 
 
 function createServer(t: Test, options: ShopOptions, topologyArgs: readonly string[]): TestShop {
   const args = [...(options.args ?? []), ...topologyArgs]
-  return new TestShop(t, { args, environment: { ...options.environment, ADMIN_TOKEN: ownerToken } })
+  return new TestShop(t, { args, environment: { ADMIN_TOKEN: ownerToken, ...options.environment } })
 }
 
 /**

@@ -1,0 +1,99 @@
+import { cpSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+import { startThreeNodes, withQuorum } from '../support/store/topologies.ts'
+import { createTempDirectory } from '../support/temp-directory.ts'
+import { bearer, TestShop } from '../support/test-shop.ts'
+import { waitFor } from '../support/wait.ts'
+
+// The tests share one cluster, and run in order.
+
+const productFile = join(createTempDirectory(), 'products.csv')
+const listPrice = (price: number) => writeFileSync(productFile, `name,price,quantity\nLP,${price},100\n`)
+
+listPrice(24)
+const { servers } = await startThreeNodes(t, { args: ['--products', productFile], environment: { ADMIN_TOKEN: '' } })
+const [a, b, c] = servers
+
+const getTokenPath = (node: TestShop) => join(node.dataDirectory, 'admin-token')
+const waitForOutput = (node: TestShop, pattern: RegExp) => waitFor(`${pattern}`, () => pattern.test(node.output))
+const waitForStatus = (node: TestShop, pattern: RegExp) =>
+  waitFor(`${pattern}`, async () => pattern.test(await node.runOrThrow('status')))
+
+async function waitUntilLinked(): Promise<void> {
+  for (const node of servers) await waitForOutput(node, /^ready /m)
+  await waitFor('all processes', async () => (await a.runOrThrow('status')).match(/-\d +up /g)?.length === 9)
+}
+
+async function waitUntilOnlyAccepted(token: string, oldToken: string): Promise<void> {
+  for (const node of servers) {
+    const getStatus = async (text: string) => (await node.request('GET', '/tokens', undefined, bearer(text))).status
+    await waitFor('the new token', async () => (await getStatus(token)) === 200 && (await getStatus(oldToken)) === 401)
+  }
+}
+
+t.test("status names a node with another owner's token, and one renewal reaches every node", async t => {
+  await waitUntilLinked()
+  const oldToken = a.adminToken
+  writeFileSync(getTokenPath(c), 'a-token-that-only-node-c-has')
+  await waitForStatus(a, /^node c has a different owner's token than this node; .* token renew admin /m)
+
+  const { status, stdout } = await a.run('token', 'renew', 'admin')
+  t.equal(status, 0)
+  await waitUntilOnlyAccepted(stdout.trim(), oldToken)
+  t.notMatch(await a.runOrThrow('status'), 'different')
+})
+
+t.test('a renewal and an alert name a node that is down, which rejoins with a copy of the token', async t => {
+  const oldToken = a.adminToken
+  await c.cutPower()
+
+  const { status, stdout, stderr } = await a.run('token', 'renew', 'admin')
+  t.equal(status, 1)
+  t.strictSame(stderr.match(/^ {2}node \w/gm), ['  node c'])
+  await waitFor('the alert', async () => (await a.request('GET', '/alerts')).text.includes('Check that node c is'))
+
+  cpSync(getTokenPath(a), getTokenPath(c))
+  listPrice(30)
+  await c.upInForeground()
+  await waitUntilLinked()
+  await waitUntilOnlyAccepted(stdout.trim(), oldToken)
+})
+
+t.test("a node with an outdated product file keeps node c's new price when it restarts", async t => {
+  listPrice(24)
+  await b.cutPower()
+  await b.upInForeground()
+  await waitUntilLinked()
+
+  t.equal((await withQuorum(() => b.requestOrThrow('GET', '/products/LP'))).price, 30)
+  await waitForStatus(a, /^node c has a different --products file than this node; /m)
+})
+
+t.test("the guide's commands to resize keep the last order and the owner's token", async t => {
+  const { number } = await withQuorum(() => b.requestOrThrow('POST', '/orders', { name: 'LP', quantity: 2 }))
+  await a.runDocCommands('docs/operations/cluster.md', '## Change the number', { '--replicas 5': '--replicas 3' })
+
+  const single = new TestShop(t)
+  single.dataDirectory = join(a.directory, 'resized')
+  await single.up()
+  t.equal(single.adminToken, a.adminToken)
+  t.hasStrict(await single.getOrder(number), { name: 'LP', quantity: 2 })
+})
+
+t.test("with two empty nodes, up and status point to the cluster's guide", async t => {
+  await Promise.all([b.cutPower(), c.cutPower()])
+  for (const node of [b, c]) {
+    rmSync(node.dataDirectory, { recursive: true })
+    mkdirSync(node.dataDirectory)
+    cpSync(getTokenPath(a), getTokenPath(node))
+    await node.upInForeground()
+  }
+
+  const advice = /^ *too few voting replicas .* see "After losing two nodes' disks" in docs\/operations\/cluster.md$/m
+  await waitForStatus(a, advice)
+  for (const node of [b, c]) {
+    await waitForOutput(node, advice)
+    t.notMatch(node.output, ' recover ')
+  }
+})
