@@ -115,7 +115,17 @@ t.test("a column that earlier releases left unused doesn't rename products, so a
   )
 })
 
-t.test('in a file with prices, only a heading that speaks of stock is proposed', async t => {
+t.test('if no heading speaks of stock, any column that may hold counts is proposed', async t => {
+  for (const heading of split('Number of pieces|Copies|在庫|Остаток|Boxes|Number of packs|Shelf count|Netherlands')) {
+    const { stockHint } = await read(`Name;Price;Pack qty;Pcs/box;Stock number;${heading}\nMug;9;6;6;1041;7`)
+    t.equal(stockHint?.split(';')[0], `the stock may be in "${heading}"`, heading)
+  }
+
+  const { stockHint } = await read('Name;Price;Width;Remaining\nMug;9;6;7')
+  t.equal(stockHint?.split(';')[0], 'the stock may be in "Remaining"')
+})
+
+t.test("in a file with prices, a number that describes one item isn't proposed", async t => {
   for (const heading of split(`Pack size|UOM_Count|Thread count|Pages|Shelf|Rating|Pack qty|Qty per case|Units per box
     |Anzahl Seiten|Füllmenge|Verpackungsmenge|Quantité par lot|Cantidad por caja|Quantità per confezione
     |Quantidade por embalagem|Aantal per doos`)) {

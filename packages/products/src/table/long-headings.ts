@@ -184,6 +184,23 @@ export function speaksOfStock(heading: string): boolean {
   return likelyPatterns.quantity.test(letters.replaceAll('count', '')) && !contentsPattern.test(letters)
 }
 
+/**
+ * A pack's size, or another figure of one item. A container must be in the singular, because `Units per box` is a size,
+ * but `Boxes` may be the stock. Likewise, `Shelf` is a place, but `Shelf count` isn't.
+ */
+const itemFigurePattern = new RegExp(
+  anyOf(`${contentsPattern.source}(?:size|of)?$ packungs colisage ^ve$ (?:thread|page|review)count (?<!ope)rating
+    ^(?:shelf|bin|aisle|regal|location)(?:no|nr|number)?$`),
+)
+
+/** Whether a heading that doesn't speak of stock could still mean it, such as `Copies` or a word in another language. */
+function couldBeStock(heading: string): boolean {
+  const letters = toLetters(heading)
+  const isPackQuantity = contentsPattern.test(letters) && likelyPatterns.quantity.test(letters)
+  const isPerPack = /\sper\s\p{L}/iu.test(heading)
+  return !(isPackQuantity || isPerPack || itemFigurePattern.test(letters) || aboutStockPattern.test(letters))
+}
+
 /** Lists the unused columns that may hold the stock of a table in which none was recognized. */
 export function findStockCandidates(
   headers: readonly string[],
@@ -196,7 +213,10 @@ export function findStockCandidates(
     .filter(column => holdsMostly(dataRows, column, text => parseWholeNumber(text) <= maxLikelyStock))
     .map(column => headers[column] ?? '')
     .filter(heading => !isMoneyHeading(heading))
-  return mapping.columns.price.length > 0 ? headings.filter(speaksOfStock) : pickLikelyHeadings('quantity', headings)
+  if (mapping.columns.price.length === 0) return pickLikelyHeadings('quantity', headings)
+
+  const stockHeadings = headings.filter(speaksOfStock)
+  return stockHeadings.length > 0 ? stockHeadings : pickLikelyHeadings('quantity', headings.filter(couldBeStock))
 }
 
 function holdsMostly(dataRows: readonly string[][], column: number, fits: (text: string) => boolean): boolean {
