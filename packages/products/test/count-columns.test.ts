@@ -116,7 +116,31 @@ t.test('an unused column that tells repeated names apart is proposed as the SKU'
   t.match(errors[0], /^row 3: "Taza" is also in row 2; if the SKUs are in "Código", .* "Código=SKU"$/)
 
   const withoutCodes = await read('Name,Price,Weight,Shelf\nMug,9,200,A1\nMug,12,300,A2')
-  t.strictSame(withoutCodes.errors, ['row 3: "Mug" is also in row 2; remove one of them'])
+  t.strictSame(withoutCodes.errors, [
+    'row 3: "Mug" is also in row 2; their prices differ, so give each its own name or SKU',
+  ])
+})
+
+t.test('only a row that repeats both the name and the price should be removed', async t => {
+  t.strictSame((await read('Name,Price\nMug,9\nMug,9.00\nMug,12')).errors, [
+    'row 3: "Mug" is also in row 2; remove one of them',
+    'row 4: "Mug" is also in row 2; their prices differ, so give each its own name or SKU',
+  ])
+})
+
+t.test('names or prices under an empty heading get the advice to add the heading', async t => {
+  const forNames = 'row 1: the column with "Mug" has no header; add one, such as "title"'
+  for (const [text, message] of [
+    [',Price\nMug,9\nCup,8', forNames],
+    [',Price,Qty,Notes\nMug,9,1,new\nCup,8,2,old', forNames],
+    ['Price,Qty\n9,1,Mug\n8,2,Cup', forNames],
+    ['Name,\nMug,9.50\nCup,8', 'row 1: the column with "9.50" has no header; add one, such as "price"'],
+    [',Thing,Price,\n1,Mug,9,new\n2,Cup,8,old', /^row 1: no title column found among "Thing"; /],
+    ['Stock,\nAsk,Thing\n9,Mug\n8,Cup', /^row 2: no title column found among "Ask", "Thing"; /],
+    ['Mug,9\nCup,8', /^the file has no header row; /],
+  ] as const) {
+    await t.rejects(read(text), { message }, text)
+  }
 })
 
 t.test('Counted wins over a remembered stock column, and nothing is subtracted from it', async t => {

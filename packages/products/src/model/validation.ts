@@ -62,7 +62,9 @@ export function validateProducts(rawProducts: readonly RawProduct[], decimals: n
   for (const [index, { raw, product }] of entries.entries()) {
     const errors = findErrors(raw, product, decimals)
     const first = firstByName.get(product.name) ?? raw
-    if (first !== raw && product.name !== '') errors.push(describeDuplicate(product.name, first))
+    if (first !== raw && product.name !== '') {
+      errors.push(describeDuplicate(product.name, first, findPriceAdvice(raw, first)))
+    }
 
     if (errors.length === 0) result.products.set(index, product)
     else if (raw.isDraft) result.skippedDrafts.push([phrase('drafts skipped'), `${raw.location} (${errors[0]})`])
@@ -72,8 +74,17 @@ export function validateProducts(rawProducts: readonly RawProduct[], decimals: n
   return result
 }
 
-export function describeDuplicate(name: string, other: RawProduct): string {
-  const fix = other.duplicateFix ?? phrase('remove one of them')
+/** Two rows with one name and different prices are probably two products, so neither should be removed. */
+function findPriceAdvice({ name, title = name, price }: RawProduct, other: RawProduct): string | null {
+  if (typeof price !== 'number' || typeof other.price !== 'number' || price === other.price) return null
+
+  return title === name
+    ? phrase('their prices differ, so give each its own name or SKU')
+    : phrase('their prices differ, so give each its own SKU')
+}
+
+export function describeDuplicate(name: string, other: RawProduct, advice: string | null = null): string {
+  const fix = other.duplicateFix ?? advice ?? phrase('remove one of them')
   return phrase('{name} is also in {earlier}; {fix}', { name: quoteValue(name), earlier: other.location, fix })
 }
 

@@ -2,7 +2,7 @@
 import { parseAmount } from '../model/amount.ts'
 import { parseWholeNumber } from '../model/cell-values.ts'
 import { fieldLabels, phrase } from '../model/phrase.ts'
-import { quoteValues } from '../model/validation.ts'
+import { quoteValue, quoteValues } from '../model/validation.ts'
 import { formatColumnHint, type HeaderMapping } from './columns.ts'
 import {
   findStockCandidates,
@@ -55,6 +55,34 @@ export function describeMissingColumn(
   return describe('price', phrase('for a stock count, {hint}; otherwise, {fix}', { hint, fix }))
 }
 
+/** Asks for a header if the first column that could hold the missing names or prices has none. */
+export function describeMissingHeader(
+  headers: readonly string[],
+  dataRows: readonly string[][],
+  { columns }: HeaderMapping,
+  row: number,
+): string | null {
+  const used = new Set(Object.values(columns).flat())
+  if (used.size === 0) return null
+
+  const field = columns.title.length + columns.sku.length === 0 ? 'title' : 'price'
+  const width = Math.max(0, ...dataRows.map(cells => cells.length))
+  for (let column = 0; column < width; column += 1) {
+    const values = getColumnValues(column, dataRows)
+    const fits = field === 'title' ? couldBeTitles(values) : couldBePrices(values) && values.some(looksLikeMoney)
+    if (!fits || used.has(column)) continue
+    if (headers[column]) return null
+
+    return phrase('row {row}: the column with {example} has no header; add one, such as "{field}"', {
+      row,
+      example: quoteValue(values[0]),
+      field: fieldLabels[field],
+    })
+  }
+
+  return null
+}
+
 /** Only the CLI has `--counted`, so the admin's language files shorten this message to `{fix}`. */
 export function addCountedAdvice(fix: string): string {
   return phrase('for a stock count, use "products import" with --counted; otherwise, {fix}', { fix })
@@ -74,7 +102,7 @@ export function findPriceCandidates(
 
 /** Whether a column clearly has amounts of money: its heading says so, or a value has a currency or cents. */
 export function holdsMoney(heading: string, headers: readonly string[], dataRows: readonly string[][]): boolean {
-  return isMoneyHeading(heading) || getValues(heading, headers, dataRows).some(text => /\p{Sc}|[.,]\d\d?\b/u.test(text))
+  return isMoneyHeading(heading) || getValues(heading, headers, dataRows).some(looksLikeMoney)
 }
 
 /** `2.00` looks like money, but a spreadsheet may also write a count that way. */
@@ -97,9 +125,14 @@ function getUnusedHeadings(headers: readonly string[], { columns }: HeaderMappin
 }
 
 function getValues(heading: string, headers: readonly string[], dataRows: readonly string[][]): string[] {
-  const column = headers.indexOf(heading)
+  return getColumnValues(headers.indexOf(heading), dataRows)
+}
+
+function getColumnValues(column: number, dataRows: readonly string[][]): string[] {
   return dataRows.map(cells => cells[column] ?? '').filter(text => text !== '')
 }
+
+const looksLikeMoney = (text: string): boolean => /\p{Sc}|[.,]\d\d?\b/u.test(text)
 
 const isAmount = (text: string): boolean => parseAmount(splitPriceCell(text).amount, null) !== null
 

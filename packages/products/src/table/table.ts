@@ -25,7 +25,7 @@ import type { ProductField } from './export-formats.ts'
 import { mapExportIds } from './export-ids.ts'
 import { assertKnownLayout, mapTranslatedWooCommerce } from './layouts.ts'
 import { findStockCandidates, mapLongHeading } from './long-headings.ts'
-import { describeMissingColumn, findPriceCandidates } from './missing-columns.ts'
+import { describeMissingColumn, describeMissingHeader, findPriceCandidates } from './missing-columns.ts'
 import { splitPriceCell } from './tax-words.ts'
 import { mapYesNoColumns } from './yes-no-columns.ts'
 
@@ -174,14 +174,16 @@ function searchSheets(
         }
 
         const fileColumns = describeColumns(cells, columns, dataRows)
-        // Recognized columns matter most; the total number of columns only breaks ties.
-        const score = 1000 * Object.values(columns).flat().length + fileColumns.length
-        const looksLikeHeader = fileColumns.length >= 2 && !cells.some(cell => parseAmount(cell, null))
+        // Recognized columns matter most; the total number of columns only breaks ties. A lone cell such as `Stock` may
+        // be the sheet's caption, so it ranks last.
+        const hasSeveral = fileColumns.length >= 2
+        const score = hasSeveral ? 1000 * Object.values(columns).flat().length + fileColumns.length : 1
+        const missingHeader = describeMissingHeader(cells, dataRows, mapping, index + 1)
+        const looksLikeHeader = (hasSeveral || missingHeader !== null) && !cells.some(cell => parseAmount(cell, null))
         if (looksLikeHeader && score > closest.score) {
-          const message = describeMissingColumn(cells, dataRows, mapping, {
-            row: index + 1,
-            allowStockCount: isStockCount,
-          })
+          const message =
+            missingHeader ??
+            describeMissingColumn(cells, dataRows, mapping, { row: index + 1, allowStockCount: isStockCount })
           closest = { score, error: new MissingColumnError(message, fileColumns) }
         }
       }
