@@ -20,9 +20,18 @@ unlock() {
 # A lock for systems without flock, such as macOS: a symlink to the holder's PID, removed if that process is dead.
 lock_with_symlink() {
   announced=
-  until ln -s "$$" "$state_dir/owner" 2>/dev/null; do
-    owner=$(readlink "$state_dir/owner" || echo)
-    if [ -n "$owner" ] && ! kill -0 "$owner" 2>/dev/null; then
+  link_failures=0
+  max_link_failures=5
+  until link_error=$(ln -s "$$" "$state_dir/owner" 2>&1); do
+    # If there is no link, either its holder has just removed it, or it can't be created, as on a full disk.
+    if ! owner=$(readlink "$state_dir/owner"); then
+      link_failures=$((link_failures + 1))
+      [ "$link_failures" -lt "$max_link_failures" ] || fail "can't lock $state_dir: $link_error"
+      continue
+    fi
+
+    link_failures=0
+    if ! is_process_alive "$owner"; then
       rm -f "$state_dir/owner"
       continue
     fi
@@ -33,6 +42,15 @@ lock_with_symlink() {
     announced=1
     sleep 1
   done
+}
+
+# `kill -0` also fails for another user's live process, and only its message tells that from a dead one.
+is_process_alive() {
+  kill_error=$(export LC_ALL=C && kill -0 "$1" 2>&1) && return
+  case $kill_error in
+    *'not permitted'*) return 0 ;;
+    *) return 1 ;;
+  esac
 }
 
 # Gives files created by root to the checkout's owner, who otherwise couldn't run or build it.
