@@ -121,6 +121,10 @@ async function serve(target) {
   console.log(`  stripe: ${stripe.url}, a mock`)
   console.log(`  data:   ${cluster.data}, which is deleted when you press Ctrl-C`)
 
+  // The README's order doesn't work here, because the sample store has other products and needs a token.
+  const authorization = `-H "Authorization: Bearer $(cat '${cluster.data}/admin-token')"`
+  console.log(`  order:  curl ${url}/orders ${authorization} -d '{"name":"LP","quantity":1}'`)
+
   let restarting = Promise.resolve()
   onRebuild = () => {
     restarting = restarting.then(() => restartStaleProcesses(cluster))

@@ -1,4 +1,4 @@
-import { spawn } from 'node:child_process'
+import { execSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -36,6 +36,12 @@ const fetchText = async (path: string) => (await fetch(url + path)).text()
 t.test('dev serves a sample store, and its link signs in', async t => {
   t.match(await fetchText('/'), 'Night Trains LP')
   t.equal((await fetch(`${url}/sessions`, { method: 'POST', body: JSON.stringify({ code }) })).status, 200)
+})
+
+t.test('the command that dev prints places an order', async t => {
+  const [, command = ''] = await waitForOutput(/^ {2}order: +(.+)\n/m)
+  const response = JSON.parse(execSync(command, { encoding: 'utf8', stdio: 'pipe' }))
+  t.hasStrict(response, { data: { name: 'LP', quantity: 1, state: 'placed' } })
 })
 
 t.test('an edit restarts only the process that it affects, also after a failed build', async t => {
