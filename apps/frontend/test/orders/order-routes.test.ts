@@ -330,6 +330,12 @@ tap.test('a rejected request explains the problem and includes the details', asy
       'INVALID',
       { message: /^from must be a date such as .*, got "yesterday"/ },
     ],
+    [
+      owner.get('/sales'),
+      400,
+      'INVALID',
+      { message: 'from is missing: it must be a date such as 2026-12-20, or a time with its offset' },
+    ],
     [owner.get('/orders?to=2026-02-30'), 400, 'INVALID', { message: /^to must be a date .*, got "2026-02-30"/ }],
     [owner.get('/orders?to=2026-02-03T10:00'), 400, 'INVALID', { message: /a time with its offset/ }],
     [patch({ state: 'placed' }, '01'), 400, 'INVALID', { message: /^number must be/ }],

@@ -87,6 +87,7 @@ export const SalesQuery = Type.Object({
   from: Type.String({
     description: 'The first date, such as 2026-12-20, or a time, such as 2026-12-20T18:00+01:00.',
     examples: ['2026-12-20'],
+    expected: 'a date such as 2026-12-20, or a time with its offset',
   }),
   to: Type.Optional(
     Type.String({
