@@ -69,6 +69,7 @@ async function startLeader(t: Test) {
     canUpgradeFormat: () => true,
     getRssMiB: () => 0,
     onFatalError: error => t.error(error),
+    onError: message => t.fail(message),
   })
   t.teardown(() => replica.backgroundJobs.stop())
 

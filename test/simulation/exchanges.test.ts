@@ -145,9 +145,14 @@ class Sequence {
     if (isCut) this.#sale.cutNextBatch(this.#dice.pick([1, 1, 2]))
     const result = await this.#sale.run(command)
     if (result.error !== undefined) return false
+    if (!isCut) return true
 
-    if (isCut && this.#dice.chance(0.7)) await this.#sale.run(command)
-    else if (result.index > this.#sale.ledger.appliedIndex) this.isExact = false
+    const hasLostEntries = result.index > this.#sale.ledger.appliedIndex
+    await this.#sale.failOver()
+
+    // Without `updateOriginal`, only a retry marks the old items as back.
+    if (this.#dice.chance(change.updateOriginal ? 0.3 : 0.7)) await this.#sale.run(command)
+    else if (hasLostEntries && !change.updateOriginal) this.isExact = false
     return true
   }
 

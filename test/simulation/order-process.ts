@@ -125,6 +125,7 @@ export async function startOrderProcess(options: OrderProcessOptions): Promise<v
     keyLimits,
     getRssMiB: () => 0,
     onFatalError,
+    onError: message => safetyMonitor.reportViolation(`${name}: ${message}`),
     processorClass: bug.CommandProcessor,
   })
 

@@ -29,6 +29,7 @@ async function createReplica(t: Test, options = {}) {
     seed: 1,
     getRssMiB: () => 77,
     onFatalError: error => t.error(error),
+    onError: message => t.fail(message),
     info: message => messages.push(message),
     ...options,
   })
