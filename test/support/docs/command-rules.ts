@@ -66,7 +66,7 @@ const longRunningCommands: [pattern: RegExp, readyOutput: RegExp][] = [
 const placeholders: [placeholder: RegExp, value: RegExp][] = [
   [/(?<=TOKEN=)…/, /(?<=^|\s)[\w-]{32,}$/gm],
   [/(?<=--today )\S+/, /(?<=today is )\S+/g],
-  [/\$ORDER\b/, /(?<=^\{"data":\{"number":)\d+/gm],
+  [/\$(ORDER|REPLACEMENT)\b/g, /(?<=^\{"data":\{"number":)\d+/gm],
   [/c_…/, /c_[\w-]+/g],
   [/(?<=pages\/)…/, /(?<=pages\/)[\w-]+/g],
 ]
@@ -79,6 +79,7 @@ const expectedResults: [pattern: RegExp, exitCode: number, output: RegExp][] = [
   [/^curl .*"quantity":99999/, 0, /"reason":"OUT_OF_STOCK"/],
   [/^curl -N --max-time /, curlTimeoutExitCode, /^event: product$/m],
   [/^curl .*8080\/orders\?/, 0, /^\{"data":\[\{"number":\d/],
+  [/^curl .*8080\/orders\/\S+\/address/, 0, /^\{"data":\{.*"address":\{/],
   [/^curl .*8080\/orders/, 0, /^\{"data":\{"number":\d/],
   [/^curl .*order-1\.sock/, 0, /^\{"data":\{.*"number":1\b|"leader":"order-[23]"/],
   [/^curl .*3000\/orders/, 0, /"placed"/],
