@@ -1,8 +1,16 @@
+import { globSync } from 'node:fs'
 import { shopSettings } from '@bazaar/contract'
 import t from 'tap'
 import { injectedBugs } from '../simulation/bug-catalog.ts'
 import { seedCounts } from '../simulation/seeds.ts'
-import { createConstantReader, docPaths, extractSentences, parseNumber } from '../support/docs/markdown.ts'
+import {
+  createConstantReader,
+  docPaths,
+  extractSentences,
+  parseNumber,
+  readRepoFile,
+  repoRoot,
+} from '../support/docs/markdown.ts'
 
 const readContractConstant = createConstantReader('packages/contract')
 const readServiceConstant = createConstantReader('packages/service')
@@ -50,6 +58,15 @@ const documentedNumbers: [topic: RegExp, unit: RegExp, readValue: () => number][
   [/restore.* skips/, /numbers/, () => readContractConstant('minOrderNumberGap')],
   [/leader writes nothing/, /seconds/, () => readOrderConstant('leaderLeaseMs') / 1000],
 ]
+
+t.test('each time limit in an order rule is documented', async t => {
+  const source = globSync('apps/order/src/domain/commands/*.ts', { cwd: repoRoot }).map(readRepoFile).join('\n')
+  const durations = source.match(/(?<=const )\w+(Days|Hours|Minutes|Seconds|Ms)(?= = \d[\d_ *]*$)/gm) ?? []
+  const limits = durations.filter(name => !/^(one)?(day|hour|minute|second)(In)?(Seconds|Ms)$/i.test(name))
+  const missing = limits.filter(name => !documentedNumbers.some(([, , read]) => String(read).includes(name)))
+
+  t.strictSame(missing, [], 'state the limit in docs/developers/orders-and-refunds.md, and add it to documentedNumbers')
+})
 
 const sentences = docPaths.flatMap(document => extractSentences(document).map(sentence => ({ document, sentence })))
 

@@ -50,7 +50,7 @@ export class CheckedClient {
     const keyOwner = this.#keyOwners.get(scopedKey)
     const isRetry = keyOwner?.operation === operation
 
-    const plan = new Plan(model)
+    const plan = new Plan(model, shop.clock.now())
     if (!isRetry) {
       operation.predict(plan, sender)
       plan.rejectIf(keyOwner !== undefined, 'KEY_REUSED')
@@ -116,7 +116,8 @@ export class CheckedClient {
 
 function checkRejection({ model, rejections }: Plan, { status, text, error }: ShopResponse): void {
   if (!rejections.includes(error?.reason)) {
-    throw new Error(`The model expects ${rejections.join(' or ') || 'success'}, but the shop responded with ${text}`)
+    const problem = `The model expects ${rejections.join(' or ') || 'success'}, but the shop responded with ${text}`
+    throw new Error(`${problem}. If you changed a rule, make the same change in test/support/order-model/rules/.`)
   }
 
   assertSame(`the status of ${error.reason}`, status, errorStatuses[error.reason])

@@ -18,6 +18,7 @@ import { checkHistories, checkProductEvents, checkProductLists } from './checks/
 import { checkSalesReports } from './checks/sales.ts'
 import { checkViews, type Database } from './checks/sql-views.ts'
 import { Dice } from './dice.ts'
+import { changeOldOrders } from './old-orders.ts'
 import { createOrder, createOrderChange, createProductChange } from './operations.ts'
 import { drawOperation, listRecentOrders, prices, skus } from './random-operations.ts'
 import { changeOrder } from './rules/order-changes.ts'
@@ -49,6 +50,7 @@ export async function compareWithModel(t: Test, { database, ...options }: RunOpt
   const shop = new ComparedShop(t, database?.url)
   const comparison: Comparison = { shop, model: new Model(), dice: new Dice(seed), moments: [] }
   const client = new CheckedClient(comparison)
+  let randomRequests: typeof client.sent
   await shop.open()
 
   try {
@@ -65,6 +67,9 @@ export async function compareWithModel(t: Test, { database, ...options }: RunOpt
     await shop.restart()
     await trade(comparison, client, stepCount / 3)
     await checkEverything(comparison, database)
+
+    randomRequests = [...client.sent]
+    await changeOldOrders(comparison, client)
   } catch (error) {
     t.comment([error.message, 'The last requests were:', ...client.describeLastRequests()].join('\n'))
     throw error
@@ -73,14 +78,14 @@ export async function compareWithModel(t: Test, { database, ...options }: RunOpt
   // Another seed or a shorter run may miss a rare case by chance.
   if (process.env.SEED || stepCount !== fullStepCount) return
 
-  const outcomes = new Set(client.sent.map(({ outcome }) => outcome))
+  const outcomes = new Set(randomRequests.map(({ outcome }) => outcome))
   t.strictSame(outcomes, new Set(['ok', ...Object.keys(errorStatuses)]), 'the run reaches every error')
 
   const moves = [...comparison.model.products.values()].flatMap(({ history }) => history)
   const shortageCauses = new Set(moves.filter(move => move.shortageChange).map(({ what }) => what))
   for (const what of ['counted', 'stocked', 'cancelled']) t.ok(shortageCauses.has(what), `a shortage changes: ${what}`)
 
-  const requestsByKind = Map.groupBy(client.sent, ({ operation }) => operation.kind)
+  const requestsByKind = Map.groupBy(randomRequests, ({ operation }) => operation.kind)
   for (const [kind, requests] of requestsByKind) {
     const successCount = requests.filter(({ outcome }) => outcome === 'ok').length
     t.ok(successCount > 0, `${kind} succeeds in ${successCount} of ${requests.length} requests`)
@@ -136,7 +141,7 @@ async function expireReservations({ shop, model, dice }: Comparison, client: Che
   // The shop may expire them in any sequence, so the model follows the events.
   for (const { position: _, ...order } of events) {
     assert(order.updatedAt >= order.expiresAt, `order ${order.number} expired early`)
-    const plan = new Plan(model)
+    const plan = new Plan(model, Date.parse(order.updatedAt))
     changeOrder(plan, expire, order.number, {})
     plan.commit()
     acceptOrder(plan, order)

@@ -3,6 +3,8 @@ import type { Caller, Model, Order, Payment, Product, Sale, StockMove } from './
 /** What one request should do. The rules fill it in without touching the model, which only `commit` changes. */
 export class Plan {
   readonly model: Model
+  /** The shop's time just before the request, in Unix ms. An order's own times are in `model.getLatestVersion`. */
+  readonly now: number
   /** The manual doesn't rank errors, so the shop may respond with any of these reasons. */
   readonly rejections: string[] = []
   readonly moves: StockMove[] = []
@@ -15,8 +17,9 @@ export class Plan {
   /** The order already is as the request wants it. */
   isRedundant = false
 
-  constructor(model: Model) {
+  constructor(model: Model, now: number) {
     this.model = model
+    this.now = now
   }
 
   /** Returns the condition, for a rule that can't go on after this rejection. */
