@@ -86,6 +86,35 @@ t.test('a replica keeps its entries from an outdated primary, and restarts if th
   t.strictSame(fatalErrors, ['the database has lost entries: restarting this replica without them'])
 })
 
+// A server is written as its system identifier, or ? if that's unknown, and its timeline. The last one lacks an entry.
+for (const [name, servers, isOutdated] of [
+  ['a standby that was promoted after pg_upgrade', 'A3 B1 B2', false],
+  ['such a standby, if one earlier identifier was unknown,', 'A3 ?3 B1 B2', false],
+  ['the primary that such a standby replaced', 'A3 B1 B2 B1', true],
+  ['an old primary from before pg_upgrade', 'A3 B1 A2', true],
+  ['another system on an earlier timeline', 'A3 B1', true],
+  ['an earlier timeline without any identifiers', '?3 ?1 ?2', true],
+  ['a later timeline without any identifiers', '?1 ?2', false],
+  ['an earlier timeline whose identifier became readable', '?3 A2 A2', true],
+  ['an earlier timeline whose identifier became unreadable', 'A3 ?2 ?2', true],
+  ['a primary that was replaced by one without an identifier', 'A1 ?2 A1', true],
+] as const) {
+  t.test(`${name} counts as ${isOutdated ? 'outdated' : 'current'}`, async t => {
+    const { session, database, clock, warnings } = await startFollower(t)
+    const steps = servers.split(' ')
+    let current = session
+    for (const [index, [id, timeline]] of steps.entries()) {
+      if (index === steps.length - 1) database.lines.pop()
+      current.end(new Error('reset'))
+      current = Object.assign(database.allowSession(), { systemId: id === '?' ? null : id, timeline: Number(timeline) })
+      await clock.advance(1000)
+    }
+
+    t.equal(current.endReason === outdatedPrimaryError, isOutdated)
+    t.equal(warnings.includes('quarantined'), !isOutdated)
+  })
+}
+
 t.test('a list of servers that could not be read is an error, and is read again after a second', async t => {
   const { log, session, clock } = await startFollower(t)
   const failure = { reason: 'NO_QUORUM', message: 'the database is unreachable or not responding' }

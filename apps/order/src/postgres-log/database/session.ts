@@ -74,6 +74,8 @@ export class PostgresSession {
    * several primaries, `choosePrimary` may have raised the number above those of the others.
    */
   timeline: number
+  /** PostgreSQL's system identifier, which a primary shares with its standbys. Null if the server doesn't reveal it. */
+  readonly systemId: string | null
   /** The reject functions of all queued and running queries. */
   readonly #pendingRejects = new Set<(reason: Error) => void>()
   /**
@@ -86,8 +88,9 @@ export class PostgresSession {
   onEnd: (reason: Error) => void = () => {}
   onNotification: (payload: string) => void = () => {}
 
-  private constructor(client: pg.Client, timeline: number) {
+  private constructor(client: pg.Client, systemId: string | null, timeline: number) {
     this.#client = client
+    this.systemId = systemId
     this.timeline = timeline
     client.on('error', error => this.end(error))
     client.on('end', () => this.end(new Error('the server closed the connection')))
@@ -151,7 +154,7 @@ export class PostgresSession {
       // Replicas recognize each other's sessions by this name. Set it again, because a connection pooler or a parameter
       // in the URL may have replaced the name that was sent when connecting.
       await client.query(`SET application_name = ${client.escapeLiteral(applicationName)}`)
-      return new PostgresSession(client, await readTimeline(client))
+      return new PostgresSession(client, await readSystemId(client), await readTimeline(client))
     } catch (error) {
       destroyConnection(client)
       throw error
@@ -296,4 +299,15 @@ async function readTimeline(client: pg.Client): Promise<number> {
   const text = 'SELECT substr(pg_walfile_name(pg_current_wal_lsn()), 1, 8)'
   const { rows } = await client.query({ text, rowMode: 'array' }).catch(() => ({ rows: [] as string[][] }))
   return Number.parseInt(rows[0]?.[0] ?? '0', 16)
+}
+
+/** Returns null if the server rejects the query, because a provider may restrict the function or lack it. */
+async function readSystemId(client: pg.Client): Promise<string | null> {
+  try {
+    const { rows } = await client.query('SELECT system_identifier::text AS id FROM pg_control_system()')
+    return rows[0]?.id ?? null
+  } catch (error) {
+    if (error instanceof pg.DatabaseError) return null
+    throw error
+  }
 }

@@ -15,6 +15,7 @@ import { describeDatabaseError, outdatedPrimaryError } from '../database/errors.
 import { readDatabaseLocation } from '../database/record-schema.ts'
 import type { PostgresSession } from '../database/session.ts'
 import { PostgresSessionManager } from '../database/session-manager.ts'
+import { TimelineTracker } from '../database/timeline-tracker.ts'
 import { databaseHasEntry, type LostEntryTracker } from '../lost-entries/lost-entries.ts'
 import { Follower } from './follower.ts'
 import { Leader } from './leader.ts'
@@ -49,9 +50,8 @@ export class PostgresLog implements ReplicatedLog {
   readonly #follower: Follower
   readonly #leaderWatch: LeaderWatch
   readonly #serverList = new ServerList()
+  readonly #timelines = new TimelineTracker()
   #sessionLoop: Promise<void> = Promise.resolve()
-  /** The highest PostgreSQL timeline that this replica has seen. It goes up with each failover to a standby. */
-  #timeline = 0
 
   constructor(options: PostgresLogOptions) {
     const sessions = new PostgresSessionManager({
@@ -179,11 +179,10 @@ export class PostgresLog implements ReplicatedLog {
   /** If the database has lost entries that this replica still has, saves them to a file and restarts the process. */
   async #checkForDataLoss(session: PostgresSession): Promise<void> {
     const { cache, lostEntries, warn, onFatalError } = this.#options
-    const isOutdatedServer = session.timeline < this.#timeline
-    this.#timeline = Math.max(this.#timeline, session.timeline)
+    this.#timelines.observe(session)
 
-    if (await databaseHasEntry(session, cache, cache.lastIndex)) return
-    if (isOutdatedServer) return session.end(outdatedPrimaryError)
+    if (await databaseHasEntry(session, cache, cache.lastIndex)) return this.#timelines.adopt(session)
+    if (this.#timelines.isOutdated(session)) return session.end(outdatedPrimaryError)
 
     warn(await lostEntries.quarantine(session, cache))
     this.#member.sessions.stop()

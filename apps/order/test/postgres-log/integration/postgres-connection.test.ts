@@ -110,6 +110,20 @@ t.test('sslrootcert=system uses the trusted certificates, and always means verif
   }
 })
 
+t.test('a session has the system identifier, and works without it if reading it is denied', { skip }, async t => {
+  server.sql('CREATE ROLE tenant LOGIN')
+  const inspect = async () => {
+    const session = await PostgresSession.open(server.url.replace('bazaar@', 'tenant@'), 'test')
+    const user = await session.queryValue({ name: 'user', text: 'SELECT current_user' })
+    session.end(new Error('done'))
+    return [session.systemId, session.timeline, user]
+  }
+  t.strictSame(await inspect(), [server.sql('SELECT system_identifier FROM pg_control_system()'), 1, 'tenant'])
+
+  server.sql('REVOKE EXECUTE ON FUNCTION pg_control_system FROM PUBLIC')
+  t.strictSame(await inspect(), [null, 1, 'tenant'])
+})
+
 t.test('a name lookup may take longer than a server may be silent', { skip }, async t => {
   delayLookups(t, 1500)
   const session = await PostgresSession.open(server.url.replace('127.0.0.1', 'slow.test'), 'test')

@@ -1,0 +1,34 @@
+import type { PostgresSession } from './session.ts'
+
+type Server = Pick<PostgresSession, 'timeline' | 'systemId'>
+
+/**
+ * Recognizes an outdated primary by its PostgreSQL timeline, which goes up with each failover to a standby.
+ *
+ * `pg_upgrade` starts again at timeline 1, with a new system identifier. So a server with the current identifier is
+ * compared only with the timelines since that upgrade. A server with another identifier, or an unknown one, may be left
+ * over from before the upgrade, and is compared with all timelines.
+ */
+export class TimelineTracker {
+  #systemId: string | null = null
+  #highest = 0
+  #highestSinceUpgrade = 0
+
+  observe({ timeline }: Server): void {
+    this.#highest = Math.max(this.#highest, timeline)
+    this.#highestSinceUpgrade = Math.max(this.#highestSinceUpgrade, timeline)
+  }
+
+  /** Makes the server's system identifier the current one. The server must have all of this replica's entries. */
+  adopt({ timeline, systemId }: Server): void {
+    if (systemId === null) return
+
+    const wasUpgraded = this.#systemId !== null && systemId !== this.#systemId
+    if (wasUpgraded) this.#highestSinceUpgrade = timeline
+    this.#systemId = systemId
+  }
+
+  isOutdated({ timeline, systemId }: Server): boolean {
+    return timeline < (systemId === this.#systemId ? this.#highestSinceUpgrade : this.#highest)
+  }
+}
