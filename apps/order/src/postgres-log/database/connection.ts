@@ -1,5 +1,6 @@
 import { isIP, type Socket } from 'node:net'
 import tls from 'node:tls'
+import { isPrivateAddress } from '@bazaar/client/address-guard'
 import pg from 'pg'
 
 /**
@@ -64,6 +65,23 @@ export async function connectClient(client: pg.Client, hurry: Promise<void>): Pr
 
   await client.connect()
   socket.setTimeout(0)
+}
+
+/**
+ * Whether a connected client talks to a public IP address without TLS. That's easy to miss, because psql encrypts if
+ * a URL has no `sslmode`, and node-postgres doesn't.
+ */
+export function isConnectionExposed(client: pg.Client): boolean {
+  // A Unix socket has no remote address.
+  const { remoteAddress } = getSocket(client)
+  if (client.ssl || remoteAddress === undefined) return false
+
+  try {
+    return !isPrivateAddress(remoteAddress)
+  } catch {
+    // A sandbox may forbid listing this server's own addresses. That must not keep the shop from its database.
+    return true
+  }
 }
 
 /** Closes the connection immediately, because a graceful close would wait for a hung server. */

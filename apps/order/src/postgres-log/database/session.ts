@@ -1,7 +1,7 @@
 import { getPostgresHost, splitPostgresUrl } from '@bazaar/contract'
 import pg from 'pg'
 import type { PreparedStatement } from '../sql/statements.ts'
-import { connectClient, createClient, destroyConnection } from './connection.ts'
+import { connectClient, createClient, destroyConnection, isConnectionExposed } from './connection.ts'
 import {
   connectionPoolerError,
   type DatabaseError,
@@ -163,6 +163,10 @@ export class PostgresSession {
 
   get isOpen(): boolean {
     return this.#endReason === null
+  }
+
+  get isExposed(): boolean {
+    return isConnectionExposed(this.#client)
   }
 
   /** Runs several statements in one transaction. */

@@ -19,6 +19,10 @@ import { PostgresLog } from './postgres-log.ts'
 import { joinServerList } from './server-list.ts'
 import { SessionFormats } from './session-formats.ts'
 
+const unencryptedWarning =
+  "the connection to the database isn't encrypted, and its IP address is public: add sslmode=verify-full to the URL, " +
+  'and sslrootcert=FILE if your provider has its own root certificate'
+
 /** Opens a log that is stored in a database, which replicas on any number of servers can share. */
 export function openPostgresLog(options: ReplicatedLogOptions): LogOpener<PostgresLog> {
   const { name, replicaCount, dataDirectory, databaseUrl, info, warn, onFatalError } = options
@@ -34,9 +38,15 @@ export function openPostgresLog(options: ReplicatedLogOptions): LogOpener<Postgr
     await mkdir(getDirectory(name), { recursive: true, mode: 0o700 })
     const cache = await openLogCache(getCachePath(name), stateMachine)
 
+    let hasWarnedOfExposure = false
     const openSession = async (): Promise<PostgresSession> => {
       const mayBeNew = cache.lastIndex === 0 && !members.some(hasCachedEntries)
       const session = await PostgresSession.open(databaseUrl, formatApplicationName(name, getAnnouncedFormat()))
+      if (!hasWarnedOfExposure && session.isExposed) {
+        hasWarnedOfExposure = true
+        warn(unencryptedWarning)
+      }
+
       await checkShopPresence(session, { mayBeNew })
       await ensureTables(session)
       await joinServerList(session, hostId)

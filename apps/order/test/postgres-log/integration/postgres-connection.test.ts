@@ -2,14 +2,16 @@ import { execFile, execFileSync } from 'node:child_process'
 import dns from 'node:dns'
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
-import { type AddressInfo, createServer, type LookupFunction } from 'node:net'
+import { type AddressInfo, createServer, type LookupFunction, Socket } from 'node:net'
 import { dirname, join } from 'node:path'
 import { promisify } from 'node:util'
 import t, { type Test } from 'tap'
 import { createSelfSignedCertificate, opensslSkipReason } from '../../../../../test/support/certificate.ts'
 import { postgresSkipReason, ReplicatedPostgresServer } from '../../../../../test/support/postgres.ts'
+import { createTempDirectory } from '../../../../../test/support/temp-directory.ts'
 import { waitFor } from '../../../../../test/support/wait.ts'
 import { PostgresSession } from '../../../src/postgres-log/database/session.ts'
+import { startMember } from '../../fixtures/postgres-member.ts'
 
 const skip = postgresSkipReason || opensslSkipReason
 const untrusted = 'DEPTH_ZERO_SELF_SIGNED_CERT'
@@ -109,6 +111,25 @@ t.test('sslrootcert=system uses the trusted certificates, and always means verif
     await assertOutcomes(t, { SSL_CERT_FILE: files.cert }, [['localhost', 'sslrootcert=system', 'encrypted']])
   }
 })
+
+for (const [address, query, count] of [
+  ['1.2.3.4', '', 1],
+  ['1.2.3.4', '?sslmode=no-verify', 0],
+  ['10.0.0.5', '', 0],
+  ['::1', '', 0],
+  [undefined, '', 0],
+] as const) {
+  const outcome = count === 1 ? 'warns once' : "doesn't warn"
+  t.test(`a replica ${outcome} about encryption for ${address ?? 'a Unix socket'}${query}`, { skip }, async t => {
+    // The connection goes to 127.0.0.1, and only reports the other address.
+    t.capture(Socket.prototype, '_getpeername', () => ({ address }))
+
+    const { log, warnings } = await startMember(server.url + query, createTempDirectory(), 1)
+    t.teardown(() => log.stop())
+    await waitFor('the replica leads', () => log.leadership.isLeader)
+    t.equal(warnings.filter(warning => warning.includes("isn't encrypted")).length, count)
+  })
+}
 
 t.test('a session has the system identifier, and works without it if reading it is denied', { skip }, async t => {
   server.sql('CREATE ROLE tenant LOGIN')
