@@ -152,7 +152,7 @@ t.test('Prometheus scrapes the metrics and alerts when a replica is down', { ski
 })
 
 t.test('a server keeps its dashboard row through an outage and an upgrade', { skip: prometheusSkipReason }, async t => {
-  const expr = fillVariables(panels.find(({ title }) => title === 'Servers')?.targets[0]?.expr ?? '')
+  const expr = getPanelQuery('Servers')
   const frontend = 'job="bazaar",instance="a",process="frontend-1"'
 
   assertQueries(t, {
@@ -169,6 +169,49 @@ t.test('a server keeps its dashboard row through an outage and an upgrade', { sk
       exp_samples: [{ labels: '{instance="a"}', value }],
     })),
   })
+})
+
+t.test("the dashboard shows a route's first failures, and only once", { skip: prometheusSkipReason }, async t => {
+  const frontend = 'job="bazaar",instance="a",process="frontend-1"'
+  const labels = 'http_route="/orders",http_response_status_code="503"'
+  const ratesBySecond = { 76: 0.5, 121: 0.5, 136: 0, 271: 0, 361: 1 }
+
+  // 30 requests fail before second 75. The scrapes fail from second 165 to 240, and later one request fails per second.
+  assertQueries(t, {
+    interval: '15s',
+    input_series: [
+      { series: `bazaar_process_up{${frontend}}`, values: '1x10 stale _x5 1x8' },
+      {
+        series: `http_server_request_duration_seconds_count{${frontend},${labels}}`,
+        values: '_x5 30x5 stale _x5 30 30+15x7',
+      },
+    ],
+    promql_expr_test: Object.entries(ratesBySecond).map(([second, value]) => ({
+      expr: `round(${getPanelQuery('Failed requests')}, 0.01)`,
+      eval_time: `${second}s`,
+      exp_samples: [{ labels: `{${labels}}`, value }],
+    })),
+  })
+})
+
+t.test('"Processes up" reaches 1, which is green, only if all are up', { skip: prometheusSkipReason }, async t => {
+  assertQueries(t, {
+    interval: '1m',
+    input_series: [
+      { series: 'bazaar_process_up{instance="a",process="frontend-1"}', values: '1 1' },
+      { series: 'bazaar_process_up{instance="a",process="order-1"}', values: '1 0' },
+    ],
+    promql_expr_test: [1, 0.5].map((value, minute) => ({
+      expr: getPanelQuery('Processes up'),
+      eval_time: `${minute}m`,
+      exp_samples: [{ labels: '{instance="a"}', value }],
+    })),
+  })
+})
+
+t.test('no tile of the dashboard hides the names of its servers or shops', async t => {
+  const titles = panels.filter(({ options }) => options?.textMode === 'value').map(({ title }) => title)
+  t.strictSame(titles, [])
 })
 
 t.test("the dashboard ignores other programs' metrics", { skip: prometheusSkipReason }, async t => {
@@ -190,6 +233,10 @@ t.test("no number on the dashboard has Grafana's default threshold, which turns 
   t.strictSame(titles, [])
 })
 
+function getPanelQuery(title: string): string {
+  return fillVariables(panels.find(panel => panel.title === title)?.targets[0]?.expr ?? '')
+}
+
 /** Replaces Grafana's variables, as if all shops and servers were selected. */
 function fillVariables(query: string): string {
   return query.replaceAll(/\$(instance|shop)/g, '.*').replaceAll('$__rate_interval', '1m')
@@ -209,6 +256,7 @@ interface Dashboard {
     title: string
     type: string
     fieldConfig: { defaults: { thresholds?: object } }
+    options?: { textMode?: string }
     targets: { expr: string }[]
   }[]
 }
