@@ -6,7 +6,13 @@ const credentialsHelp =
   'elsewhere: aws configure, aws login, or aws sso login'
 
 /** AWS reports these problems with credentials with status 400, and all others with 401 or 403. */
-const badCredentialsPattern = /^(ExpiredToken|RequestExpired|UnrecognizedClient|InvalidSignature|AccessDenied)/
+const badCredentialsPattern = /^(ExpiredToken|RequestExpired|UnrecognizedClient|InvalidSignature)/
+
+/** The credentials are valid, but no policy allows the request. */
+const missingPermissionPattern = /^(AccessDenied|UnauthorizedOperation)/
+
+/** A region that the account hasn't enabled doesn't know its credentials, and responds as if they were wrong. */
+const unknownCredentialsPattern = /^(AuthFailure|InvalidClientTokenId|UnrecognizedClient|OptInRequired)/
 
 /** The SDK adds `$metadata` to the error of every request, but a status only if AWS has responded. */
 type SdkError = Error & { $metadata?: { httpStatusCode?: number } }
@@ -16,8 +22,7 @@ export function explainAwsError(error: SdkError, region: string): Error {
   const { name, message, $metadata } = error
   if (lacksCredentials(error)) return new DeployError(`no credentials (${message}): ${credentialsHelp}`)
   if (isUnreachable(error)) return new DeployError(`can't reach AWS in ${region}: ${message || name}`)
-  if (isRejection(error))
-    return new DeployError(`AWS rejected the credentials (${name}: ${message}): ${credentialsHelp}`)
+  if (isRejection(error)) return new DeployError(describeRejection(error, region))
 
   return $metadata === undefined ? error : new DeployError(`a request to AWS in ${region} failed: ${name}: ${message}`)
 }
@@ -52,5 +57,21 @@ function lacksCredentials({ name }: SdkError): boolean {
 }
 
 function isRejection({ name, $metadata }: SdkError): boolean {
-  return badCredentialsPattern.test(name) || [401, 403].includes($metadata?.httpStatusCode ?? 0)
+  const hasKnownName = badCredentialsPattern.test(name) || missingPermissionPattern.test(name)
+  return hasKnownName || [401, 403].includes($metadata?.httpStatusCode ?? 0)
+}
+
+function describeRejection({ name, message }: SdkError, region: string): string {
+  if (missingPermissionPattern.test(name)) {
+    // When a Learner Lab ends, a policy denies its credentials everything.
+    return (
+      `AWS denied a request in ${region} (${name}: ${message}): check the permissions of your user or role; ` +
+      'in a Learner Lab: use a region that it allows, or start the lab and copy its new credentials'
+    )
+  }
+
+  const rejection = `AWS rejected the credentials (${name}: ${message}): ${credentialsHelp}`
+  if (!unknownCredentialsPattern.test(name)) return rejection
+
+  return `${rejection}; if they work in other regions, enable ${region} for your account`
 }
