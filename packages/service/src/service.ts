@@ -24,10 +24,10 @@ const checksPerTimeout = { public: 10, internal: 2 }
 export const connectionTimeoutMs = 30_000
 
 /**
- * How long a connection may be idle between requests. Caddy reuses one for two minutes. If the shop closed it first, an
- * order that arrived at that moment would get a 502.
+ * How long a connection may be idle between requests. Caddy reuses one for two minutes, and Google's load balancers
+ * for ten. If the shop closed it first, an order that arrived at that moment would get a 502.
  */
-const keepAliveTimeoutMs = 130_000
+const keepAliveTimeoutMs = { default: 130_000, behindProxy: 620_000 }
 
 /** The router's length limit for a path parameter. It is high so that the route's schema rejects long names instead. */
 export const maxRouteParamLength = 16 * 1024
@@ -68,15 +68,16 @@ export function buildService(options: ServiceOptions): Service {
     isHostAllowed = () => true,
   } = options
 
+  const isBehindProxy = trustedProxies.length > 0
   const scheduler = new FairScheduler(hasCapacity)
   const pendingRequests = new PendingRequestTracker()
-  const shutdown = new GracefulShutdown({ isBehindProxy: trustedProxies.length > 0 })
+  const shutdown = new GracefulShutdown({ isBehindProxy })
   const timeouts = {
     requestTimeout: requestTimeoutMs,
     // Both timeouts get the same value, because a longer `headersTimeout` would override `requestTimeout` in Node.
     headersTimeout: requestTimeoutMs,
     connectionsCheckingInterval: requestTimeoutMs / checksPerTimeout[isPublic ? 'public' : 'internal'],
-    keepAliveTimeout: keepAliveTimeoutMs,
+    keepAliveTimeout: keepAliveTimeoutMs[isBehindProxy ? 'behindProxy' : 'default'],
   }
 
   const log = createLogger(name)
@@ -101,7 +102,7 @@ export function buildService(options: ServiceOptions): Service {
         isHostAllowed,
         sendsDate: isPublic,
       }),
-    trustProxy: trustedProxies.length > 0 ? [...trustedProxies] : false,
+    trustProxy: isBehindProxy ? [...trustedProxies] : false,
     // Requests on open connections are still served during shutdown.
     return503OnClosing: false,
     // Some clients send an extra slash, as in `//products` or `/orders/`.

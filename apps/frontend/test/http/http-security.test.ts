@@ -180,6 +180,12 @@ tap.test('one IP address cannot take all connections, unless it is a trusted pro
   for (const socket of open) socket.destroy()
 })
 
+tap.test("behind a proxy, an idle connection outlasts the ten minutes of Google's load balancers", async t => {
+  const { port } = await startShop(t, { trustProxy: ['127.0.0.1'] })
+  const response = await fetch(`http://127.0.0.1:${port}/health`)
+  t.equal(response.headers.get('keep-alive'), 'timeout=620')
+})
+
 tap.test("an idle connection outlasts Caddy's two minutes, unless visitors need its place", async t => {
   const { port } = await startShop(t, {})
   const response = await fetch(`http://127.0.0.1:${port}/health`)
