@@ -88,9 +88,9 @@ t.test('the npm package installs and runs in a new project', { skip }, async t =
   const packOutput = await run('npm', ['pack', '--json', '--dry-run', join(installedPackage, 'packages/client/bundle')])
   t.ok(JSON.parse(packOutput)[0].size < maxClientBytes, 'the standalone client is small')
 
-  // All other tests use the pinned Node.js, so the package is tested on it only in a soak run.
+  // All other tests use the pinned Node.js, so the package is tested on it only in a soak run and for a release.
   const nodeDirectories = new Set([userNodeDirectory])
-  if (isSoak) nodeDirectories.add(pinnedNodeDirectory)
+  if (isSoak || packageFile !== undefined) nodeDirectories.add(pinnedNodeDirectory)
 
   for (const nodeDirectory of nodeDirectories) {
     const version = (await run(join(nodeDirectory, 'node'), ['--version'])).trim()
