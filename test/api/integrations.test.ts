@@ -174,16 +174,16 @@ t.test('a server keeps its dashboard row through an outage and an upgrade', { sk
 t.test("the dashboard shows a route's first failures, and only once", { skip: prometheusSkipReason }, async t => {
   const frontend = 'job="bazaar",instance="a",process="frontend-1"'
   const labels = 'http_route="/orders",http_response_status_code="503"'
-  const ratesBySecond = { 76: 0.5, 121: 0.5, 136: 0, 271: 0, 361: 1 }
+  const ratesBySecond = { 16: 0.5, 46: 0.5, 76: 0, 271: 0, 361: 1 }
 
-  // 30 requests fail before second 75. The scrapes fail from second 165 to 240, and later one request fails per second.
+  // 30 requests fail before second 15. The scrapes fail from second 165 to 240, and later one request fails per second.
   assertQueries(t, {
     interval: '15s',
     input_series: [
       { series: `bazaar_process_up{${frontend}}`, values: '1x10 stale _x5 1x8' },
       {
         series: `http_server_request_duration_seconds_count{${frontend},${labels}}`,
-        values: '_x5 30x5 stale _x5 30 30+15x7',
+        values: '_ 30x9 stale _x5 30 30+15x7',
       },
     ],
     promql_expr_test: Object.entries(ratesBySecond).map(([second, value]) => ({
