@@ -117,14 +117,14 @@ t.test('an unused column that tells repeated names apart is proposed as the SKU'
 
   const withoutCodes = await read('Name,Price,Weight,Shelf\nMug,9,200,A1\nMug,12,300,A2')
   t.strictSame(withoutCodes.errors, [
-    'row 3: "Mug" is also in row 2; their prices differ, so give each its own name or SKU',
+    'row 3: "Mug" is also in row 2; their prices differ, so give this one its own name or SKU',
   ])
 })
 
 t.test('only a row that repeats both the name and the price should be removed', async t => {
   t.strictSame((await read('Name,Price\nMug,9\nMug,9.00\nMug,12')).errors, [
     'row 3: "Mug" is also in row 2; remove one of them',
-    'row 4: "Mug" is also in row 2; their prices differ, so give each its own name or SKU',
+    'row 4: "Mug" is also in row 2; their prices differ, so give this one its own name or SKU',
   ])
 })
 

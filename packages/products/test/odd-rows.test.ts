@@ -34,7 +34,7 @@ t.test('rows of an export may share a SKU, and rows of a handmade list may not',
   t.strictSame(notes, ['given a SKU of their own because another row has the same one: "RING - blue"'])
 
   t.strictSame((await read('SKU,Name,Price\nRING,Red,1\nRING,Blue,2')).errors, [
-    'row 3: "RING" is also in row 2; their prices differ, so give each its own SKU',
+    'row 3: "RING" is also in row 2; their prices differ, so give this one its own SKU',
   ])
 
   const error = 'row 3: "RING" is also in row 2; remove one of them'

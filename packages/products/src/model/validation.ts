@@ -79,8 +79,8 @@ function findPriceAdvice({ name, title = name, price }: RawProduct, other: RawPr
   if (typeof price !== 'number' || typeof other.price !== 'number' || price === other.price) return null
 
   return title === name
-    ? phrase('their prices differ, so give each its own name or SKU')
-    : phrase('their prices differ, so give each its own SKU')
+    ? phrase('their prices differ, so give this one its own name or SKU')
+    : phrase('their prices differ, so give this one its own SKU')
 }
 
 export function describeDuplicate(name: string, other: RawProduct, advice: string | null = null): string {
