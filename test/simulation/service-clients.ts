@@ -59,11 +59,13 @@ export function createCatalogClient({ catalogRpc, changeStreams }: World, caller
   return {
     product: (product: string, index: number, options?: RequestOptions): Promise<ReadResult<Product | null>> =>
       catalogRpc.call(caller, name, getChannelTimeoutMs(options), service => service.product(product, index)),
-    listProductsJSON: ({ index }: FullListOptions, options?: RequestOptions): Promise<ReadResult<string>> =>
-      catalogRpc.call(caller, name, options?.timeoutMs ?? requestTimeoutMs, service => service.list(index)),
+    listProductsJSON: ({ index }: FullListOptions, options?: RequestOptions): Promise<ReadResult<Buffer>> =>
+      catalogRpc
+        .call(caller, name, options?.timeoutMs ?? requestTimeoutMs, service => service.list(index))
+        .then(list => ({ ...list, data: Buffer.from(list.data) })),
     listProductsPage: (page: ProductPageOptions, options?: RequestOptions): Promise<ProductPage> =>
       catalogRpc.call(caller, name, options?.timeoutMs ?? requestTimeoutMs, service => service.page(page)),
-    listStaffProductsJSON: (): Promise<string> => Promise.reject(new Error('the simulation has no admin')),
+    listStaffProductsJSON: (): Promise<never> => Promise.reject(new Error('the simulation has no admin')),
     changedSince: (index: number, options?: RequestOptions): Promise<ReadResult<CatalogChange[]>> =>
       catalogRpc.call(caller, name, options?.timeoutMs ?? requestTimeoutMs, service => service.changedSince(index)),
     async *changes(options?: Partial<StreamOptions>): AsyncGenerator<readonly CatalogChange[]> {

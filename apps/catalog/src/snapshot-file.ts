@@ -1,8 +1,10 @@
+import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { type Clock, setDynamicInterval } from '@bazaar/contract'
 import { type FileStorage, localFileStorage } from '@bazaar/data-directory'
 import { CorruptFileError, DurableJSONFile, isDiskFull } from '@bazaar/service'
 import { Low } from 'lowdb'
+import { serializeInPieces } from './json-chunks.ts'
 import type { CatalogSnapshot, ProductStore } from './product-store.ts'
 
 /**
@@ -39,7 +41,7 @@ export class SnapshotFile {
   static async open(deps: SnapshotFileDeps): Promise<SnapshotFile> {
     const { directory, products, warn, disk = localFileStorage } = deps
     const path = join(directory, 'catalog.json')
-    const db = new Low<CatalogSnapshot | null>(new DurableJSONFile(path, disk), null)
+    const db = new Low<CatalogSnapshot | null>(new DurableJSONFile(path, disk, serializeSnapshot), null)
 
     if (!(await loadSnapshot(db, products))) {
       await disk.rename(path, `${path}.corrupt`)
@@ -70,6 +72,12 @@ export class SnapshotFile {
       warn(`could not save catalog.json at index ${snapshot.appliedIndex}: the disk is full`)
     }
   }
+}
+
+function serializeSnapshot(snapshot: CatalogSnapshot | null): Buffer {
+  assert(snapshot !== null, 'only a snapshot is saved')
+  const pieces = Array.from(serializeInPieces(snapshot), piece => Buffer.from(piece))
+  return Buffer.concat([...pieces, Buffer.from('\n')])
 }
 
 /** Returns false if the file is corrupt. A missing file is fine. */

@@ -17,14 +17,20 @@ export class CorruptFileError extends Error {
 export class DurableJSONFile<T> implements Adapter<T> {
   readonly #path: string
   readonly #storage: FileStorage
-  #pendingJson = ''
+  readonly #serialize: (data: T) => string | Uint8Array
+  #pendingJson: string | Uint8Array = ''
   readonly #coalescedWrite = new CoalescedCall(() => this.#writePending())
   #failure: { error: unknown } | null = null
 
-  /** The file doesn't have to exist, but its directory does. */
-  constructor(path: string, storage: FileStorage = localFileStorage) {
+  /** The file doesn't have to exist, but its directory does. Pass `serialize` for data too large for one string. */
+  constructor(
+    path: string,
+    storage: FileStorage = localFileStorage,
+    serialize = (data: T): string | Uint8Array => `${JSON.stringify(data)}\n`,
+  ) {
     this.#path = path
     this.#storage = storage
+    this.#serialize = serialize
   }
 
   /** Returns the data, or null if there is no file. Throws a `CorruptFileError` if it isn't JSON. */
@@ -46,7 +52,7 @@ export class DurableJSONFile<T> implements Adapter<T> {
 
   /** Serializes the data immediately. Resolves when this data, or the data of a later call, is on disk. */
   write(data: T): Promise<void> {
-    this.#pendingJson = `${JSON.stringify(data)}\n`
+    this.#pendingJson = this.#serialize(data)
     return this.#coalescedWrite.run()
   }
 

@@ -69,7 +69,7 @@ t.test('several catalogs seed a new log only once, and all serve the same produc
   )
   t.strictSame(lists[0], lists[1])
 
-  const products = JSON.parse(lists[0]?.data ?? '')
+  const products = JSON.parse(String(lists[0]?.data))
   t.equal(products.length, 12)
   t.strictSame(products[0], { name: 'Tux', price: 25.99, quantity: 7 })
   t.equal(cluster.lines.filter(line => line.includes('"seeded"')).length, 1)

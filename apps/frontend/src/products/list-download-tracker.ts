@@ -52,6 +52,14 @@ export class ListDownloadTracker {
     return list
   }
 
+  /**
+   * Like `scheduleSend`, for an admin tab's update. A small update isn't tracked, because it would pass for the latest
+   * list, and `startDownload` doesn't limit small lists.
+   */
+  async scheduleUpdate(update: Buffer, response: ServerResponse): Promise<Buffer> {
+    return update.length > largeListBytes ? this.scheduleSend(update, response) : update
+  }
+
   /** Starts tracking a new version of the list, aborting the downloads of older versions to make room for it. */
   #addList(list: Buffer): Set<ServerResponse> {
     this.#latestListBytes = list.length

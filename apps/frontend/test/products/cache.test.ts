@@ -824,3 +824,22 @@ tap.test('admin tabs that connect together share one list', async t => {
   catalog.lastRequest(null).respondWithList({ index: 10, data: [] })
   t.equal(await readings[0], await readings[1])
 })
+
+tap.test("after the admin's first list or a long update, no lookup is older than the response", async t => {
+  const longUpdate = Array.from({ length: 3000 }, (_, place) => ({ ...tux(1), name: `P${place}`, index: 9 }))
+  for (const [after, data] of [
+    [undefined, [tux(4)]],
+    [8, longUpdate],
+  ] as const) {
+    const { cache, catalog, fill } = setUpCache()
+    await fill(10, tux(5))
+    const reading = cache.getStaffProductsJson(after)
+    await flushPromises()
+    catalog.lastRequest(null).respondWithList({ index: 15, data: [...data] })
+
+    t.equal(String(await reading), JSON.stringify({ index: 15, data }))
+    t.equal(cache.get('Tux'), undefined)
+    void cache.fetch('Tux')
+    t.equal(catalog.lastRequest('Tux').index, 15)
+  }
+})

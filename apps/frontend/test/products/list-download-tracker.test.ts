@@ -107,3 +107,20 @@ tap.test('concurrent downloads of a large list start one per event loop turn', a
 
   await all
 })
+
+tap.test(
+  "an admin tab's small update neither lifts the limit nor aborts a download, but a large one counts",
+  async t => {
+    const tracker = new ListDownloadTracker()
+    const reader = createResponse()
+    await tracker.scheduleSend(Buffer.alloc(48 * 1024 * 1024), reader)
+    for (let count = 0; count < 8; count++) tracker.startDownload('a', createResponse())
+
+    await tracker.scheduleUpdate(Buffer.from('{"index":9,"data":[]}'), createResponse())
+    t.throws(() => tracker.startDownload('a', createResponse()), { reason: 'OVERLOADED' })
+    t.equal(reader.closed, false)
+
+    await tracker.scheduleUpdate(Buffer.alloc(1024 * 1024), createResponse())
+    t.equal(reader.closed, true)
+  },
+)

@@ -34,4 +34,6 @@ type BodyAndOptions<Body> = Body extends undefined
   : [body: Body extends RawBody ? Buffer : never, options?: AttemptOptions]
 
 /** A route that never responds with JSON has no response that a caller could use. */
-type JsonResponse<Response> = NoInfer<[Response] extends [RawBody | string] ? unknown : Exclude<Response, string>>
+type JsonResponse<Response> = NoInfer<
+  [Response] extends [RawBody | string] ? unknown : Exclude<Response, string | Uint8Array>
+>

@@ -120,7 +120,7 @@ export class CatalogMirror implements ChangeFeedListener {
         (catalog, options) => catalog.listProductsJSON({ index: minIndex }, options),
         catalogs.createDeadline(),
       )
-      const products: Product[] = JSON.parse(data)
+      const products: Product[] = JSON.parse(data.toString())
 
       this.#products = new Map(products.map(product => [product.name, toMirrored(product.name, { ...product, index })]))
       this.#syncedIndex = index
