@@ -42,9 +42,9 @@ const meterScript = `{
         return new Response(response.body.pipeThrough(new TransformStream({ transform: countEvents })), response)
       }
 
-      const text = await response.text()
+      const text = await response.clone().text()
       meter.traffic.push({ path: url.slice(1), bytes: text.length })
-      return Object.assign(response, { json: async () => JSON.parse(text) })
+      return response
     } finally {
       meter.openRequests--
     }

@@ -13,7 +13,7 @@ import {
   products,
   storeProducts,
 } from '../src/admin/state/product-state.ts'
-import { loadProducts } from '../src/admin/state/product-sync.ts'
+import { loadProducts, syncProducts } from '../src/admin/state/product-sync.ts'
 import { hasOnlySampleProducts, isSampleShop, remainingSampleProducts } from '../src/admin/state/sample-products.ts'
 import { isStockLive, subscribeToShop } from '../src/admin/state/shop-events.ts'
 import { shopInfo } from '../src/admin/state/shop-info.ts'
@@ -164,8 +164,9 @@ t.test('images come from the storefront until someone signs in who may read the 
 })
 
 t.test("an archived product's stock is corrected if it's short, but only if the import has a quantity", async t => {
-  mockApi({ index: 1, data: [] })
+  mockApi({ index: 1, data: [] }, { data: [], next: null }, { index: 1, data: [] })
   await loadProducts(true)
+  await syncProducts()
   const correct = (quantity?: number) => {
     mockApi({ index: 1, data: [{ ...vase, shortage: 2, isArchived: true }] })
     return getStockCorrections([{ name: 'VASE', quantity }], [])

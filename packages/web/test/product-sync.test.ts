@@ -3,8 +3,8 @@ import t, { type Test } from 'tap'
 import { asJson } from '../../../test/support/as-json.ts'
 import { clusterStatus } from '../src/admin/state/cluster-status.ts'
 import { archiveSku } from '../src/admin/state/listing-state.ts'
-import { updateProduct } from '../src/admin/state/product-api.ts'
-import { archivedProducts, products } from '../src/admin/state/product-state.ts'
+import { getStockCorrections, updateProduct } from '../src/admin/state/product-api.ts'
+import { archivedProducts, isArchiveLoaded, products } from '../src/admin/state/product-state.ts'
 import {
   followProductEvent,
   loadProducts,
@@ -13,13 +13,17 @@ import {
   tryToSyncProducts,
 } from '../src/admin/state/product-sync.ts'
 import { mug, openAdmin } from './fixtures/admin.ts'
-import { createFailure, delayResponse, mockApi } from './fixtures/api.ts'
+import { createFailure, createSlowResponse, delayResponse, mockApi, mockSlowDownload } from './fixtures/api.ts'
 import { flushPromises, showTab } from './fixtures/timers.ts'
 import { vase } from './fixtures/vases.ts'
 
 const publicMug = { name: 'MUG', title: 'Mug', price: 8.1, quantity: 5 }
 const soldMug = { ...mug, quantity: 2, onShelf: 4 }
 const archivedVase = { ...vase, isArchived: true }
+const emptyArchive = { data: [], next: null }
+const archiveRequest = 'GET /products?offSale&limit=1000'
+const urn = { name: 'URN & LID', price: 40, quantity: 0 }
+const archivedUrn = { ...urn, isArchived: true }
 
 const listActive = () => asJson([...products.value.values()])
 const listArchived = () => asJson([...archivedProducts.value.values()])
@@ -29,8 +33,9 @@ async function connect(t: Test) {
   // A signed-in user would start the admin's other polls.
   openAdmin({ may: [] })
   const wait = showTab(t)
-  mockApi({ index: 10, data: [mug, vase] })
+  mockApi({ index: 10, data: [mug, vase] }, emptyArchive)
   await loadProducts(true)
+  await wait(0)
   return wait
 }
 
@@ -67,11 +72,75 @@ t.test('a row is replaced whole, and a list without changes is kept', async t =>
   t.equal(archivedProducts.value, archive)
 })
 
-t.test('a new connection starts from 0, since a restore lowers the index and removes products', async t => {
-  await connect(t)
-  const { requests } = mockApi({ index: 4, data: [soldMug] })
+t.test('a new connection starts over, since a restore lowers the index and removes products', async t => {
+  const wait = await connect(t)
+  const { requests } = mockApi({ index: 4, data: [soldMug] }, emptyArchive)
   await loadProducts(true)
-  t.strictSame([requests.flat(), listActive()], [['GET /page/products?after=0'], [soldMug]])
+  t.strictSame(listArchived(), [archivedVase], 'open screens keep a product until the archive has arrived')
+
+  await wait(0)
+  t.strictSame([requests.flat(), listActive(), listArchived()], [['GET /page/products', archiveRequest], [soldMug], []])
+})
+
+t.test('the archive follows the active products, and continues at a page that failed', async t => {
+  const wait = await connect(t)
+  isArchiveLoaded.value = false
+  const pages = [{ data: [urn], next: urn.name }, createFailure('INVALID'), { data: [vase], next: null }]
+  const { requests } = mockApi({ index: 11, data: [soldMug] }, ...pages)
+  await loadProducts(true)
+  await wait(0)
+  t.strictSame([listActive(), isArchiveLoaded.value], [[soldMug], false])
+
+  await wait(5)
+  t.strictSame([listArchived(), isArchiveLoaded.value], [[archivedUrn, archivedVase], true])
+  const secondPage = `${archiveRequest}&after=URN%20%26%20LID`
+  t.strictSame(requests.flat(), ['GET /page/products', archiveRequest, secondPage, secondPage])
+})
+
+t.test("a slow archive delays an import, but doesn't delay or undo an update", async t => {
+  const wait = await connect(t)
+  const archive = createSlowResponse()
+  mockApi({ index: 11, data: [mug] }, archive.response, { index: 12, data: [vase] })
+  await loadProducts(true)
+  await wait(0)
+
+  const correcting = getStockCorrections([{ name: urn.name, quantity: 3 }], [])
+  await wait(0)
+  t.strictSame(listActive(), [mug, vase], 'someone has restored the vase')
+
+  await archive.send(JSON.stringify({ data: [vase, urn], next: null }))
+  await archive.close()
+  t.hasStrict(await correcting, [{ name: 'URN & LID', counted: 3 }])
+  t.strictSame([listActive(), listArchived()], [[mug, vase], [archivedUrn]])
+})
+
+t.test("a new connection cancels the last one's download", async t => {
+  const wait = await connect(t)
+  const download = mockSlowDownload()
+  const abandoned = t.rejects(loadProducts(true), { reason: 'UNREACHABLE' })
+  await wait(0)
+
+  const { requests } = mockApi({ index: 11, data: [soldMug] }, emptyArchive)
+  await loadProducts(true)
+  await download.send('{')
+  await abandoned
+  await wait(1)
+  t.strictSame([listActive(), requests.length], [[soldMug], 2])
+})
+
+t.test('the first load works with the frontends of versions 1.9 and 1.10', async t => {
+  const wait = await connect(t)
+  for (const responses of [
+    [createFailure('ROUTE_NOT_FOUND', {}, 404), { data: [mug] }, { data: [urn], next: null }],
+    [{ index: 11, data: [mug, archivedUrn] }],
+  ]) {
+    isArchiveLoaded.value = false
+    const { requests } = mockApi(...responses)
+    await loadProducts(true)
+    await wait(1)
+    t.strictSame([listActive(), listArchived(), isArchiveLoaded.value], [[mug], [archivedUrn], true])
+    t.equal(requests.length, responses.length)
+  }
 })
 
 t.test('after signing out, a late response adds no staff figures, and events need no request', async t => {

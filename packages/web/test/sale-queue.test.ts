@@ -77,8 +77,9 @@ t.test('sold units are unavailable from the moment of the sale, and are deducted
 })
 
 t.test('the units of a resent sale stay unavailable without an event, and are deducted only once', async t => {
-  mockApi({ index: 1, data: [] })
+  mockApi({ index: 1, data: [] }, { data: [], next: null }, { index: 1, data: [] })
   await loadProducts(true)
+  await syncProducts()
 
   for (const [name, response, changed, available] of [
     ['the shop has one less', recorded, [{ ...mug, quantity: 4 }], 4],

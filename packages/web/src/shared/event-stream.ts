@@ -72,16 +72,22 @@ async function streamEvents(path: EventsPath, handlers: EventStreamHandlers, sto
     const close = () => connection.abort()
     stopSignal.onabort = close
     let idleTimer = setTimeout(close, idleTimeoutMs)
+    let isLoading = true
 
     const onActivity = () => {
       trackServerActivity()
       clearTimeout(idleTimer)
-      idleTimer = setTimeout(close, idleTimeoutMs)
+      if (!isLoading) idleTimer = setTimeout(close, idleTimeoutMs)
     }
 
     try {
       const reader = await connect(path, connection.signal, onActivity)
+
+      // On a slow link, `onOpen` can take minutes. The stream isn't read meanwhile, so it would pass for a dead one.
+      clearTimeout(idleTimer)
       await handlers.onOpen()
+      isLoading = false
+      onActivity()
       backoffMs = initialBackoffMs
 
       const read = () => reader.read().catch(throwUnreachable)

@@ -73,7 +73,7 @@ export function watchStock(query: URLSearchParams, onChange: (poll: StockPoll) =
     const headers: Record<string, string> = etag === null ? {} : { 'if-none-match': etag }
     const request = fetch(toRelativeUrl(`/store/stock?${query}`), {
       headers,
-      signal: abortAfter(pollTimeoutMs),
+      signal: abortAfter(pollTimeoutMs).signal,
     })
     const response = await request.catch(() => null)
     if (response === null) return
