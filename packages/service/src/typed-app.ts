@@ -46,7 +46,7 @@ type Route<Method extends HttpMethod, Pattern extends string, RouteMap> = RouteM
   keyof RouteMap]
 
 type HandlerResult<Entry> = Entry extends { response: infer Response }
-  ? Response extends RawBody
+  ? [Response] extends [RawBody]
     ? unknown
     : Response
   : never
