@@ -361,6 +361,27 @@ t.test('a tax code is chosen by name, typed, and cleared', async t => {
   t.hasStrict(await getListing('BOWL'), { taxCode: null })
 })
 
+t.test('the Register is ready before the archive arrives, but the editor waits for it', async t => {
+  await store.requestOrThrow('PUT', '/products/OLD', { title: 'Old lamp', price: 5 })
+  await store.requestOrThrow('DELETE', '/products/OLD')
+  const archive = Promise.withResolvers<void>()
+  await page.route(/offSale/, route => archive.promise.then(() => route.continue()), { times: 1 })
+
+  await page.goto(`${store.url}/shop#register`)
+  await page.reload()
+  await page.locator('.keys').getByRole('button').first().waitFor()
+
+  await page.goto(`${store.url}/shop#products`)
+  await page.getByRole('link', { name: 'Add product' }).click()
+  await page.getByRole('link', { name: 'All products' }).waitFor()
+  t.equal(await getField('Title').count(), 0, 'a new product could take an archived SKU')
+
+  archive.resolve()
+  await getField('Title').waitFor()
+  await page.goto(`${store.url}/shop#products/OLD`)
+  await page.getByRole('heading', { name: 'Old lamp' }).waitFor()
+})
+
 t.test('the browser logged no errors', async t => {
   t.strictSame(browserErrors, [])
 })

@@ -16,8 +16,10 @@ import {
 import { indexByName, products } from '../src/admin/state/product-state.ts'
 import { navigate } from '../src/admin/state/router.ts'
 import { currentToast } from '../src/admin/ui/toast-state.ts'
-import { mug, openAdmin } from './fixtures/admin.ts'
+import { finishFirstLoad, mug, openAdmin } from './fixtures/admin.ts'
 import { createFailure, mockApi } from './fixtures/api.ts'
+
+await finishFirstLoad()
 
 const setHash = (_state: unknown, _title: string, hash: string) => Object.assign(location, { hash })
 Object.assign(history, { pushState: setHash, replaceState: setHash })

@@ -17,8 +17,10 @@ import {
 } from '../src/admin/shipping/packing-claims.ts'
 import { selectedNumbers, setSelected, targetOrders } from '../src/admin/shipping/selection.ts'
 import { heldOrders, parcelOrders, pickupOrders } from '../src/admin/shipping/ship-orders.ts'
-import { nowMs, openAdmin } from './fixtures/admin.ts'
+import { finishFirstLoad, nowMs, openAdmin } from './fixtures/admin.ts'
 import { createFailure, mockApi } from './fixtures/api.ts'
+
+await finishFirstLoad()
 
 const mugs = { name: 'MUG', title: 'Mug', price: 8, quantity: 3, returned: 0 }
 const payment = { status: 'paid', amount: 24, delivery: { title: 'Post', isPickup: false } }

@@ -6,10 +6,11 @@ import { getMissingProducts, needsCount, shortages } from '../src/admin/orders/m
 import { activeOrderNumber, claimNextOrder, packableOrders } from '../src/admin/shipping/packing-claims.ts'
 import { saveStockCount } from '../src/admin/state/product-api.ts'
 import { storeProducts } from '../src/admin/state/product-state.ts'
-import { syncProducts } from '../src/admin/state/product-sync.ts'
-import { mug } from './fixtures/admin.ts'
+import { finishFirstLoad, mug } from './fixtures/admin.ts'
 import { createFailure, mockApi } from './fixtures/api.ts'
 import { addOrder, mugLine, openAdminWith, vase, vaseLine } from './fixtures/vases.ts'
+
+await finishFirstLoad()
 
 const shortVase = { ...vase, shortage: 2 }
 const vaseShortage = { name: 'VASE', title: 'Vase', units: 2, onHand: 1 }
@@ -54,15 +55,12 @@ t.test('packers skip only the orders that need more than is on hand', async t =>
 })
 
 t.test("a packer isn't given an order whose last unit has just shipped or been reported missing", async t => {
-  mockApi({ index: 1, data: [] }, { data: [], next: null })
-  await syncProducts()
-
   for (const known of [shortVase, vase]) {
     openAdminWith(known)
     addOrder(1)
-    const { requests } = mockApi({ index: 1, data: [{ ...shortVase, onShelf: 0 }, mug] })
+    const { requests } = mockApi({ index: 0, data: [{ ...shortVase, onShelf: 0 }, mug] })
     await claimNextOrder()
-    t.strictSame([activeOrderNumber.value, requests.flat()], [null, ['GET /page/products?after=1']])
+    t.strictSame([activeOrderNumber.value, requests.flat()], [null, ['GET /page/products?after=0']])
   }
 })
 
