@@ -1,5 +1,9 @@
 const exampleUrl = 'postgres://user:password@host:5432/name'
 
+export const unencryptedDatabaseWarning =
+  "the connection to the database isn't encrypted, and its IP address is public: add sslmode=verify-full to the URL, " +
+  'and sslrootcert=FILE if your provider has its own root certificate'
+
 /** Splits a PostgreSQL URL into a prefix (scheme and credentials), the hosts, and a suffix (database and options). */
 const urlPattern = /^(postgres(?:ql)?:\/\/(?:[^/?#]*@)?)([^/?#@]*)((?:\/[^?#@]*)?(?:\?\w+=[^#]*)?)$/
 const hostPattern = /^(\[[^\]]*\]|[^:]*)(:\d+)?$/

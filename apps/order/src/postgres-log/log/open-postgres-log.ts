@@ -3,7 +3,7 @@ import { existsSync, readFileSync, statSync } from 'node:fs'
 import { mkdir } from 'node:fs/promises'
 import { hostname } from 'node:os'
 import { join } from 'node:path'
-import { getProcessNames, systemClock } from '@bazaar/contract'
+import { getProcessNames, systemClock, unencryptedDatabaseWarning } from '@bazaar/contract'
 import { ConfigError } from '@bazaar/service'
 import { trackAnnouncedFormat } from '../../log/announced-format.ts'
 import type { LogOpener, ReplicatedLogOptions } from '../../log/replicated-log.ts'
@@ -18,10 +18,6 @@ import { fetchMissingEntries, openLogCache } from './log-cache.ts'
 import { PostgresLog } from './postgres-log.ts'
 import { joinServerList } from './server-list.ts'
 import { SessionFormats } from './session-formats.ts'
-
-const unencryptedWarning =
-  "the connection to the database isn't encrypted, and its IP address is public: add sslmode=verify-full to the URL, " +
-  'and sslrootcert=FILE if your provider has its own root certificate'
 
 /** Opens a log that is stored in a database, which replicas on any number of servers can share. */
 export function openPostgresLog(options: ReplicatedLogOptions): LogOpener<PostgresLog> {
@@ -44,7 +40,7 @@ export function openPostgresLog(options: ReplicatedLogOptions): LogOpener<Postgr
       const session = await PostgresSession.open(databaseUrl, formatApplicationName(name, getAnnouncedFormat()))
       if (!hasWarnedOfExposure && session.isExposed) {
         hasWarnedOfExposure = true
-        warn(unencryptedWarning)
+        warn(unencryptedDatabaseWarning)
       }
 
       await checkShopPresence(session, { mayBeNew })
