@@ -23,7 +23,10 @@ import { ListingTransaction } from './transaction.ts'
 /** How many requests may wait for their turn to change listings. Each holds its body in memory. */
 const maxWaitingEdits = 32
 
-/** Another server has changed a listing. Unlike `CHANGED`, that doesn't concern the caller. */
+/**
+ * Another server saved a listing during this edit, so the edit is retried. `CHANGED` is different: it tells the caller
+ * that their own version of the listing is out of date.
+ */
 class ConcurrentEditError extends Error {}
 
 export interface ListingEditorDeps extends Omit<ListingChangeContext, 'transaction'> {

@@ -86,7 +86,8 @@ export class SettingsEditor {
     const { store, testOrders } = this.#deps
     const previousStripe = store.stripe
 
-    // This is noted before the key is saved, so that a crash in between can't turn test orders into real ones.
+    // Mark the test orders for voiding before the key is saved. Otherwise, a crash right after saving a live key would
+    // leave them counted as real orders.
     if (isTestKey(key) || previousStripe?.isTest) await testOrders.voidWhenLive()
 
     const isGoingLive = previousStripe?.isTest === true && !isTestKey(key)

@@ -256,7 +256,7 @@ export class StripeGateway {
     return this.#untilShutdown(() => this.#sendInTurn(permission, isUrgent, request))
   }
 
-  /** Giving up says nothing about Stripe's health, so `onResponse` doesn't hear of it. */
+  /** Abandons the request at the shutdown deadline. That isn't a Stripe failure, so `onResponse` isn't called. */
   #untilShutdown<Result>(request: () => Promise<Result>): Promise<Result> {
     const signal = this.#shutdownDeadline
 

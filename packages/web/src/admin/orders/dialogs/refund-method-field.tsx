@@ -17,7 +17,7 @@ interface RefundMethodFieldProps {
   onChange: (method: RefundMethod | undefined) => void
 }
 
-/** Asks how the customer gets their money. No method stands for the one that they paid with. */
+/** Asks how the customer gets their money. An undefined `method` means the original payment method. */
 export function RefundMethodField({ order, method, onChange }: RefundMethodFieldProps) {
   return (
     <Field label={t('Pay back with')}>

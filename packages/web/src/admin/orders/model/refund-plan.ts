@@ -105,7 +105,7 @@ export function isShippingRefunded(order: OrderDetails): boolean {
   return fees > 0 && beyondReturns >= fees && getRefundableShipping(order) === 0
 }
 
-/** What the refund dialog holds. It tells the seller's own choices from those that were made for them. */
+/** What the refund dialog holds. The `…Chosen` flags mark the values that the seller set, as opposed to defaults. */
 export interface RefundDraft extends RefundSelection {
   readonly typedAmount?: string | undefined
   readonly areItemsChosen?: boolean
