@@ -226,3 +226,13 @@ t.test('the script is smaller than 35 KB', async t => {
   t.strictSame([...bundles.keys()], ['de', 'en', 'es', 'fr'])
   for (const [language, { script }] of bundles) t.ok(script.bodies.gzip.length < 35_000, language)
 })
+
+t.test('a product with several variants says that the purchase limit counts each one separately', async t => {
+  const values = ['M', 'L']
+  const variants = values.map(size => makeVariant(size, { values: [size], perCustomer: 1 }))
+  const tee = makeStoreListing('tee', { options: [{ name: 'Size', values }], variants })
+  const get = serveStorefront(t, makeStorefrontSources([tee]))
+
+  t.match(readVisibleText((await get('/p/tee')).body), 'Limit 1 of each variant per order')
+  t.match(readVisibleText((await get('/p/tee?option1=M')).body), 'Limit 1 of this variant per order')
+})
