@@ -71,6 +71,24 @@ t.test('the packer checks off only the mug', async t => {
   t.strictSame(await findAccessibilityViolations(page), [])
 })
 
+t.test('the editor warns before a product in open orders stops needing shipping', async t => {
+  await store.requestOrThrow('PUT', '/products/BOWL', { title: 'Bowl', price: 20, quantity: 5 })
+  const editor = await openPage(t, browser, `${store.url}/shop#token=${store.adminToken}`)
+  const warning = editor.getByText('This product is in open orders.')
+
+  for (const [sku, name, warnings] of [
+    ['SEAT', 'Workshop seat', 0],
+    ['BOWL', 'Bowl', 0],
+    ['MUG', 'Mug', 1],
+  ] as const) {
+    await editor.goto(`${store.url}/shop#products/${sku}`)
+    await editor.getByRole('heading', { name }).waitFor()
+    t.equal(await warning.count(), 0)
+    await editor.getByRole('radio', { name: 'Needs no shipping' }).check()
+    t.equal(await warning.count(), warnings, name)
+  }
+})
+
 const changeSeat = (change: object) =>
   store.requestOrThrow('PUT', '/listings', { listings: [{ id: seat.id, ...change }] })
 

@@ -1,15 +1,17 @@
+import type { Listing } from '@bazaar/contract'
 import type { ListingTextName } from '@bazaar/contract/store/listing-rules'
 import { maxListingLabelLength } from '@bazaar/contract/store/listing-rules'
 import { useState } from 'preact/hooks'
 import { t } from '../../../shared/i18n.ts'
 import { formatPlainAmount } from '../../state/format.ts'
-import { listingCategories } from '../../state/listing-state.ts'
+import { findKnownSku, listingCategories } from '../../state/listing-state.ts'
+import { getCommittedUnits } from '../../state/product-state.ts'
 import { baseUrl, externalUrl } from '../../state/shop-urls.ts'
 import { Button } from '../../ui/button.tsx'
 import { Field, MoneyInput, TextField } from '../../ui/fields.tsx'
 import { parseLaunchTime, toLaunchTimeInput } from '../../ui/launch-time.ts'
 import { LaunchTimeField } from '../../ui/launch-time-field.tsx'
-import { Card } from '../../ui/layout.tsx'
+import { Card, Notice } from '../../ui/layout.tsx'
 import { isParseError, parsePriceInput } from '../../ui/number-input.ts'
 import { showToast } from '../../ui/toast-state.ts'
 import { CategoryOptions, newCategory } from './category-options.tsx'
@@ -99,7 +101,11 @@ const deliveryChoices = [
   ['none', t('Needs no shipping'), t('For tickets and services.')],
 ] as const
 
-export const ShippingCard = ({ form, errors, edit }: EditorProps) => (
+/** Goes by the stock figures, because staff who edit products may not be allowed to read orders. */
+const hasUnitsToPack = ({ delivery, variants }: Listing): boolean =>
+  delivery !== 'none' && variants.some(({ name }) => getCommittedUnits(findKnownSku(name)?.product) > 0)
+
+export const ShippingCard = ({ form, errors, edit, listing }: EditorProps & { listing: Listing | null }) => (
   <Card title={t('Shipping')}>
     <div class="items" role="radiogroup" aria-label={t('Shipping')}>
       {deliveryChoices.map(([delivery, label, hint]) => (
@@ -118,6 +124,13 @@ export const ShippingCard = ({ form, errors, edit }: EditorProps) => (
       ))}
     </div>
     {form.delivery === 'ship' && <ExtraShippingField form={form} errors={errors} edit={edit} />}
+    {form.delivery === 'none' && listing && hasUnitsToPack(listing) && (
+      <Notice isAlert title={t('This product is in open orders.')}>
+        {t(
+          'Saving takes it off the pick list, even if it’s paid for. If those customers expect a parcel, ship it first.',
+        )}
+      </Notice>
+    )}
   </Card>
 )
 
