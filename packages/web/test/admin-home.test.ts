@@ -195,6 +195,18 @@ t.test('old items that are away share one row', async t => {
   ])
 })
 
+t.test('the row for old items gives no total if only the newest replacements are loaded', async t => {
+  const none = { alerts: [], owedOrders: [], shortages: [], ordersToShip: [], lostDisputes: [] }
+  const awaitingReturn = Array.from({ length: 50 }, (_, index) => ({ number: index + 1 })) as never
+  const [item] = listAttentionItems({ ...none, awaitingReturn, hasMoreAwaitingReturn: true })
+
+  t.hasStrict(item.describe(undefined), {
+    title: 'At least 50 replacements have old items that aren’t back',
+    text: 'The newest is #50',
+    action: { href: '#orders/awaiting-return' },
+  })
+})
+
 t.test('each setup step checks itself off, and sample products and blank pages count for nothing', async t => {
   const blank = { name: 'North', currency: '', delivery: [], isTaxChosen: false, state: 'none', isTest: false }
   const listDone = (store: object, progress: object = {}) =>

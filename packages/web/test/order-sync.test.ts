@@ -5,6 +5,7 @@ import t, { type Test } from 'tap'
 import {
   cachedOrders,
   cacheFetchedOrders,
+  hasMoreAwaitingReturn,
   ordersAwaitingReturn,
   ordersToShip,
   subscribeToOrders,
@@ -35,6 +36,7 @@ function openShop(orders: { number: number }[] = []) {
     buyerPages: [] as number[],
     listLoads: 0,
     awaitingReturn: [] as object[] | 'UPGRADING',
+    awaitingReturnLoads: 0,
     lookups: [] as number[][],
   }
   const stream = new TransformStream()
@@ -51,8 +53,12 @@ function openShop(orders: { number: number }[] = []) {
     }
 
     if (searchParams.has('awaitingReturn')) {
-      if (shop.awaitingReturn !== 'UPGRADING') return Response.json({ data: shop.awaitingReturn, next: null })
-      return Response.json({ error: { code: 503, reason: 'UPGRADING', message: '' } }, { status: 503 })
+      shop.awaitingReturnLoads++
+      if (shop.awaitingReturn === 'UPGRADING')
+        return Response.json({ error: { code: 503, reason: 'UPGRADING', message: '' } }, { status: 503 })
+
+      const sorted = searchParams.has('before') ? shop.awaitingReturn.toReversed() : shop.awaitingReturn
+      return Response.json({ data: sorted.slice(0, limit), next: sorted.length > limit ? 1 : null })
     }
 
     if (searchParams.has('packed')) shop.listLoads++
@@ -202,6 +208,30 @@ t.test('under an older leader the other lists stay current, and old items load a
     ordersAwaitingReturn.value.map(({ number }) => number),
     [2],
   )
+})
+
+t.test('only the newest 50 replacements that await a return are loaded, and older ones move up', async t => {
+  const createReplacements = (first: number, length: number, back: number) => {
+    const replaces = { order: 1, items: [{ from: 1, sku: 'MUG', back }] }
+    return Array.from({ length }, (_, index) => createOrder(first + index, { packed: true, replaces }))
+  }
+  const { shop } = openShop()
+  const readState = () => ({
+    count: ordersAwaitingReturn.value.length,
+    oldest: ordersAwaitingReturn.value[0]?.number,
+    hasMore: hasMoreAwaitingReturn.value,
+    loads: shop.awaitingReturnLoads,
+  })
+
+  shop.awaitingReturn = createReplacements(101, 60, 0)
+  t.teardown(syncOrders())
+  await passTime(20_000)
+  t.strictSame(readState(), { count: 50, oldest: 111, hasMore: true, loads: 1 })
+
+  shop.awaitingReturn = createReplacements(101, 10, 0)
+  shop.events = createReplacements(111, 50, 1)
+  await passTime(20_000)
+  t.strictSame(readState(), { count: 10, oldest: 101, hasMore: false, loads: 2 })
 })
 
 t.test('a practice sale that is voided elsewhere makes the reports start over, unlike a cancellation', async t => {

@@ -28,6 +28,7 @@ interface AttentionSources {
   ordersToShip: readonly OrderDetails[]
   lostDisputes: readonly LostDispute[]
   awaitingReturn: readonly OrderDetails[]
+  hasMoreAwaitingReturn: boolean
 }
 
 type OrderItem = AttentionItem & { rank: number }
@@ -47,7 +48,7 @@ const refundKinds: readonly AlertKind[] = ['withdrawal', 'refund-failed']
 
 /** Lists deadlines and money first, with one row per order. */
 export function listAttentionItems(sources: AttentionSources): AttentionItem[] {
-  const { alerts, owedOrders, shortages, ordersToShip, lostDisputes, awaitingReturn } = sources
+  const { alerts, owedOrders, shortages, ordersToShip, lostDisputes, awaitingReturn, hasMoreAwaitingReturn } = sources
   const explained = new Set(alerts.filter(({ kind }) => refundKinds.includes(kind)).map(({ order }) => order))
   const refundsDue = owedOrders.filter(order => canRefund(order) && !explained.has(order.number))
   const isUrgent = (alert: Alert) => describeAlert(alert, undefined).isUrgent === true
@@ -58,7 +59,7 @@ export function listAttentionItems(sources: AttentionSources): AttentionItem[] {
     ...Array.from(shortages, shortage => toShortageItem(shortage, ordersToShip)),
     ...alerts.filter(alert => !isUrgent(alert)).map(toAlertItem),
     ...lostDisputes.map(toLostDisputeItem),
-    ...(awaitingReturn.length > 0 ? [toAwaitingReturnItem(awaitingReturn)] : []),
+    ...(awaitingReturn.length > 0 ? [toAwaitingReturnItem(awaitingReturn, hasMoreAwaitingReturn)] : []),
   ]
 
   return [...Map.groupBy(items, ({ order, key }) => order ?? key).values()].map(mergeItems)
@@ -117,15 +118,17 @@ function toShortageItem(shortage: Shortage, ordersToShip: readonly OrderDetails[
   return { key: `shortage-${name}`, rank: 0, describe }
 }
 
-function toAwaitingReturnItem(replacements: readonly OrderDetails[]): OrderItem {
+function toAwaitingReturnItem(replacements: readonly OrderDetails[], hasMore: boolean): OrderItem {
   const numbers = replacements.map(({ number }) => `#${number}`)
 
   const describe = (): AlertWording => ({
     icon: 'undo',
-    title: t('{count} replacements have old items that aren’t back', { count: numbers.length }),
-    text: formatTruncatedList(numbers),
+    title: hasMore
+      ? t('At least {count} replacements have old items that aren’t back', { count: numbers.length })
+      : t('{count} replacements have old items that aren’t back', { count: numbers.length }),
+    text: hasMore ? t('The newest is {order}', { order: numbers.at(-1) ?? '' }) : formatTruncatedList(numbers),
     action:
-      replacements.length === 1
+      replacements.length === 1 && !hasMore
         ? { label: t('View order'), href: buildHref('orders', replacements[0]?.number ?? 0) }
         : { label: t('View orders'), href: buildHref('orders', 'awaiting-return') },
   })

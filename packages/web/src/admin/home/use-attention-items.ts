@@ -3,7 +3,12 @@ import { computed, signal } from '@preact/signals'
 import { useEffect } from 'preact/hooks'
 import { apiGet, startPolling } from '../../shared/api.ts'
 import { dayMs } from '../../shared/clock.ts'
-import { ordersAwaitingRefund, ordersAwaitingReturn, ordersToShip } from '../orders/model/order-cache.ts'
+import {
+  hasMoreAwaitingReturn,
+  ordersAwaitingRefund,
+  ordersAwaitingReturn,
+  ordersToShip,
+} from '../orders/model/order-cache.ts'
 import { shortages } from '../orders/model/shortages.ts'
 import { alerts, refreshAlerts } from '../state/alerts.ts'
 import { route } from '../state/router.ts'
@@ -26,6 +31,7 @@ const attentionItems = computed(() => {
     ordersToShip: ordersToShip.value,
     lostDisputes: hasOrders ? lostDisputes.value : [],
     awaitingReturn: hasOrders ? ordersAwaitingReturn.value : [],
+    hasMoreAwaitingReturn: hasMoreAwaitingReturn.value,
   })
 })
 const attentionCount = computed(() => attentionItems.value.length)

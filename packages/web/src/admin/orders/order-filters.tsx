@@ -5,7 +5,12 @@ import { buildHref } from '../state/router.ts'
 import { SearchField } from '../ui/fields.tsx'
 import { Tabs } from '../ui/layout.tsx'
 import { openAndFocusPanel } from '../ui/split-view.tsx'
-import { listedOrderNumbers, ordersAwaitingRefund, ordersAwaitingReturn } from './model/order-cache.ts'
+import {
+  hasMoreAwaitingReturn,
+  listedOrderNumbers,
+  ordersAwaitingRefund,
+  ordersAwaitingReturn,
+} from './model/order-cache.ts'
 import { orderCounts, orderQuery, updateOrderQuery } from './model/order-list.ts'
 import { getAlertedOrderNumbers, type OrderListFilter, type OrderTab } from './model/order-query.ts'
 
@@ -48,6 +53,7 @@ export function OrderTabs() {
       href: buildHref('orders', tab),
       label,
       count: counts[tab],
+      hasMore: tab === 'awaiting-return' && hasMoreAwaitingReturn.value,
       isCurrent: tab === currentTab,
     }))
 

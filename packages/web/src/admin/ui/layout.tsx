@@ -54,13 +54,13 @@ export const Notice = ({ title, isAlert, isNeutral, children }: NoticeProps) => 
   </div>
 )
 
-export type Tab = { href: string; label: string; count?: number | undefined; isCurrent: boolean }
+export type Tab = { href: string; label: string; count?: number | undefined; hasMore?: boolean; isCurrent: boolean }
 
 export const Tabs = ({ label, tabs }: { label: string; tabs: readonly Tab[] }) => (
   <nav class="tabs" aria-label={label}>
-    {tabs.map(({ href, label, count = 0, isCurrent }) => (
+    {tabs.map(({ href, label, count = 0, hasMore, isCurrent }) => (
       <a key={href} href={href} aria-current={isCurrent ? 'page' : undefined} ref={isCurrent ? revealTab : null}>
-        {label} {count > 0 && <span>{formatInteger(count)}</span>}
+        {label} {count > 0 && <span>{`${formatInteger(count)}${hasMore ? '+' : ''}`}</span>}
       </a>
     ))}
   </nav>

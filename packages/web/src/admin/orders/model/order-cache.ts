@@ -1,4 +1,4 @@
-import type { OrderWithBuyer, UncheckedPath } from '@bazaar/contract'
+import type { OrderWithBuyer } from '@bazaar/contract'
 import { maxOrdersPerLookup, maxOrdersPerPage } from '@bazaar/contract/api/limits'
 import { hasItemsToShip, isAwaitingPickup } from '@bazaar/contract/rules/order-status'
 import { getReplacedNumber } from '@bazaar/contract/rules/replacements'
@@ -23,6 +23,9 @@ const buyerFetchIntervalMs = 700
 /** A buyer is saved a moment after their order, so it's fetched up to this many times. */
 const maxBuyerFetches = 4
 
+/** How many replacements that await a return are loaded for Home. A shop may have years of them. */
+const maxAwaitedReturns = 50
+
 export const cachedOrders = signal<ReadonlyMap<number, OrderWithBuyer>>(new Map())
 
 /** The numbers of the orders on the Orders screen, newest first, or null until they load. */
@@ -34,7 +37,7 @@ const buyerFetchCounts = new Map<number, number>()
 const isUnpaid = ({ state }: OrderWithBuyer): boolean => state === 'held'
 const needsRefund = (order: OrderWithBuyer): boolean => getOutstandingRefund(order) > 0
 
-/** Orders that someone still has to act on are always cached and kept up to date. */
+/** Orders that someone still has to act on stay cached and are kept up to date. */
 const needsAction = (order: OrderWithBuyer): boolean =>
   hasItemsToShip(order) || isAwaitingPickup(order) || isUnpaid(order) || needsRefund(order) || isAwaitingReturn(order)
 
@@ -48,8 +51,15 @@ export const unpaidOrders = selectOrders(isUnpaid)
 /** The orders whose customers are still owed a refund. */
 export const ordersAwaitingRefund = selectOrders(needsRefund)
 
-/** The replacements with an old item that is neither back nor written off. */
+/** The cached replacements with an old item that is neither back nor written off. */
 export const ordersAwaitingReturn = selectOrders(isAwaitingReturn)
+
+/** Whether the shop may have older replacements that `ordersAwaitingReturn` lacks. */
+export const hasMoreAwaitingReturn = signal(false)
+
+/** Once some of the loaded replacements are resolved, older ones have to take their place. */
+export const needsMoreAwaitingReturn = (): boolean =>
+  hasMoreAwaitingReturn.peek() && ordersAwaitingReturn.peek().length < maxAwaitedReturns
 
 /**
  * Keeps the cache current until the returned function is called. `load` runs at once and after each reconnect.
@@ -96,16 +106,22 @@ export const loadOrdersToShipWithoutOriginals = (): Promise<void> => loadList('p
 export const loadOrdersAwaitingRefund = (): Promise<void> => loadList('owed=true', ordersAwaitingRefund)
 
 /** It isn't retried, because a leader before version 1.10 answers `UPGRADING` for as long as it leads. */
-export const loadOrdersAwaitingReturn = (): Promise<void> =>
-  loadList('awaitingReturn=true', ordersAwaitingReturn, path => requestWithRetry('GET', path, { retryTimeoutMs: 0 }))
+export async function loadOrdersAwaitingReturn(): Promise<void> {
+  const path = `/orders?awaitingReturn=true&before=${Number.MAX_SAFE_INTEGER}&limit=${maxAwaitedReturns}` as const
+  const { data, next } = await requestWithRetry('GET', path, { retryTimeoutMs: 0 })
+  hasMoreAwaitingReturn.value = next !== null
+  await refreshList(ordersAwaitingReturn, data)
+}
 
-/** Caches the orders that match `filter`. Those that have left `list` are read again, to learn their new state. */
-export async function loadList(
-  filter: string,
-  list: ReadonlySignal<readonly OrderWithBuyer[]>,
-  getPage?: (path: UncheckedPath) => Promise<unknown>,
-): Promise<void> {
-  const fresh = await apiGetAll(`/orders?${filter}&limit=${maxOrdersPerPage}`, '', getPage)
+type OrderList = ReadonlySignal<readonly OrderWithBuyer[]>
+
+/** Loads all the orders that match `filter` into `list`. */
+export async function loadList(filter: string, list: OrderList): Promise<void> {
+  await refreshList(list, await apiGetAll(`/orders?${filter}&limit=${maxOrdersPerPage}`))
+}
+
+/** Caches the `fresh` orders. The other orders in `list` are read again, because they may have left it. */
+async function refreshList(list: OrderList, fresh: readonly OrderWithBuyer[]): Promise<void> {
   cacheFetchedOrders(fresh)
 
   const freshNumbers = new Set(fresh.map(({ number }) => number))

@@ -11,6 +11,7 @@ import {
   loadOrdersAwaitingReturn,
   loadOrdersByNumber,
   loadOrdersToShipWithoutOriginals,
+  needsMoreAwaitingReturn,
 } from './order-cache.ts'
 
 const minSyncIntervalMs = 4000
@@ -43,7 +44,7 @@ export function syncOrders(): () => void {
     cursor = advanced ?? { ...(await loadLists()), hasSkippedEvents: !isFirstLoad }
 
     // During an upgrade, the leader may not have this list yet. Everything else works without it.
-    if (advanced === null || !hasAwaitedReturns)
+    if (advanced === null || !hasAwaitedReturns || needsMoreAwaitingReturn())
       hasAwaitedReturns = (await catchApiError(loadOrdersAwaitingReturn)) === null
     if (!cursor.hasSkippedEvents) return true
 
