@@ -54,7 +54,7 @@ async function openDialog(number: number, sku?: string, { restock = true } = {})
   const order = await shop.getOrder(number)
   const rows = listReturnRows(order, await loadReplacements(getPaidOrderNumber(order)))
   const picked = sku ? rows.filter(({ item }) => item.line.name === sku).map(row => ({ ...row, units: 1 })) : rows
-  const takeBack = () => returnReplacedItems(order, { rows, picked, restock })
+  const takeBack = () => returnReplacedItems(order, { rows, picked, restock, restockUnsent: restock })
 
   return {
     rows: rows.map(({ units, kind, item }) => `${units} ${kind} ${item.line.name.at(-1)}`),
@@ -231,12 +231,12 @@ t.test('a return or a cancellation through the API does not restock the M again'
   }
 })
 
-t.test('with restocking off, an L goes back in stock only if it never left', async t => {
+t.test('with restocking off, an L stays out of stock, even if it never left', async t => {
   for (const packed of [true, false]) {
     const { number, L, replace, readFigures } = await sell()
     await replace({}, { packed })
     await refund(number, L, { restock: false })
-    t.strictSame(await readFigures(), figures(packed ? '5/4/4' : '5/4/5', 0, '1/1', 30))
+    t.strictSame(await readFigures(), figures('5/4/4', 0, '1/1', 30))
   }
 })
 

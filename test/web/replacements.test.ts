@@ -176,7 +176,8 @@ t.test("the first order's dialogs name all its replacements, and their slips nam
       'Replacement #2 · Shipped',
       'Replacement #12 · Not shipped yet',
     ])
-    t.equal(await dialog.getByLabel(/back in stock/).isChecked(), name !== 'cancel', name)
+    t.equal(await dialog.getByLabel('Put the other items back in stock').isChecked(), name !== 'cancel', name)
+    t.equal(await dialog.getByLabel('Put the unshipped replacement back in stock').isChecked(), true, name)
   }
 
   await visit('orders/1/erase')
@@ -431,6 +432,29 @@ t.test('Return items and Cancel order take back the L', async t => {
   t.strictSame(await readFigures(), figures('5/5/5', 0, '2/2', 65))
 })
 
+t.test('an unshipped replacement is restocked unless the seller unchecks that', async t => {
+  for (const [name, quantity, uncheckedLabel, stock] of [
+    ['return', 1, 'Put items back in stock', '5/5/4'],
+    ['cancel', 1, 'Put 1 item back in stock', '5/5/4'],
+    ['cancel', 1, null, '5/5/5'],
+    ['cancel', 2, null, '5/4/5'],
+    ['refund', 2, 'Put the unshipped replacement back in stock', '5/5/4'],
+  ] as const) {
+    const { number, replace, readFigures } = await sell(quantity)
+    await replace({}, oldIsBack)
+    await store.waitForOrder(number, 'to be confirmed', ({ payment }) => payment?.emailStatus === 'sent')
+    await visit(`orders/${number}/${name}`)
+    await dialog.getByText('Not shipped yet').waitFor()
+
+    if (name === 'cancel') await dialog.getByText(/^This won’t be sent: 1 × [^,]*L$/).waitFor()
+    if (name === 'refund') await button(page, 'Select all items').click()
+    if (uncheckedLabel) await dialog.getByLabel(uncheckedLabel).uncheck()
+    if (name === 'return') await dialog.getByRole('button', { name: 'Increase quantity' }).click()
+    await submit(page)
+    t.equal((await readFigures()).stock, stock, `${name} of ${quantity}, unchecking ${uncheckedLabel}`)
+  }
+})
+
 t.test(
   'an open order shows a hold, and asks about the replacement, once an integration cancels the original',
   async t => {
@@ -485,8 +509,14 @@ t.test('Home lists an old item until it is written off, and nothing then says th
   await tab.goto(`${store.url}/shop#home`)
   await tab.getByRole('link', { name: /old items that aren’t back/ }).click()
   const row = tab.getByRole('link', { name: new RegExp(`#${replacement}\\b`) }).first()
-  await row.click()
-  await finishStep(tab, 'Replaced, and not back in stock: 1 ×', 'Write off')
+  await row.getByText(/^Not back yet: 1 × .*M$/).click()
+  await button(tab, 'Write off').click()
+  await button(tab, 'Cancel').click()
+  t.equal((await store.getOrder(replacement)).replaces.items[0].back, 0, 'Write off asks first')
+
+  await button(tab, 'Write off').click()
+  await tab.getByRole('dialog').getByRole('button', { name: 'Write off' }).click()
+  await tab.getByText('Replaced, and not back in stock').waitFor({ state: 'detached' })
   await tab.getByText('Old item written off').waitFor()
   t.strictSame(await sale.readFigures(), figures('5/4/5', 0, '1/1', 30))
 

@@ -57,3 +57,19 @@ t.test("an order's row names what was paid for while the replacement that came b
 
   t.equal(summarizeLines(original, getExchangedStates(original)), 'Taken back: Mug')
 })
+
+t.test('an item that never left is listed as not sent, in both orders of an exchange', async t => {
+  const lines = [{ name: 'CUP', title: 'Cup', price: 0, quantity: 1, returned: 1 }]
+  const replaces = { order: 7, items: [{ from: 7, sku: 'MUG', back: 1 }] }
+  const replacement = createOrder({ number: 8, packed: false, lines, replaces })
+  cachedOrders.value = new Map([[8, replacement]])
+  t.equal(summarizeLines(replacement), 'Not sent: Cup')
+
+  for (const [quantity, text] of [
+    [1, 'Not sent: Cup'],
+    [3, 'Taken back: 2 × Mug · Not sent: Cup'],
+  ]) {
+    const original = createOrder({ packed: true, lines: [{ ...threeMugs, quantity, returned: quantity }] })
+    t.equal(summarizeLines(original, getExchangedStates(original)), text)
+  }
+})

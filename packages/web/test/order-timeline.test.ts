@@ -183,3 +183,20 @@ t.test("a restocked return just after the old item arrives doesn't take the repl
   )
   t.strictSame(texts, ['1 × Cup returned', '1 × Mug returned and restocked'])
 })
+
+t.test("a cancellation doesn't deny that a replacement's item was restocked", async t => {
+  t.teardown(() => (cachedOrders.value = new Map()))
+
+  for (const [quantity, returned, text] of [
+    [1, 1, 'Canceled'],
+    [3, 1, 'Canceled without restocking the remaining items'],
+    [1, 0, 'Canceled without restocking'],
+  ]) {
+    const lines = [{ name: 'CUP', price: 0, quantity: 1, returned }]
+    const replaces = { order: 7, items: [{ from: 7, sku: 'MUG', back: 1 }] }
+    cachedOrders.value = new Map([[8, createOrder({ number: 8, packed: true, lines, replaces })]])
+
+    const original = { state: 'cancelled', packed: true, lines: [{ ...threeMugs, quantity, returned }] }
+    t.strictSame(tell(original, { change: { state: 'cancelled' }, restocked: 0 }), [text])
+  }
+})

@@ -1,6 +1,6 @@
 /** Follows each line of an order through its replacements, to tell what the customer has now. */
 import { BazaarError } from '../api/errors.ts'
-import type { OrderDetails, OrderLine, Replaces } from '../api/order.ts'
+import type { ItemUnits, OrderDetails, OrderLine, Replaces } from '../api/order.ts'
 
 type Order = Pick<OrderDetails, 'number' | 'state' | 'packed' | 'replaces'> & { lines: readonly OrderLine[] }
 
@@ -81,6 +81,10 @@ function listLinks<Sender extends Order>(order: Sender) {
 
 /** Whether the order is a replacement with an old item that is neither back nor written off. */
 export const isAwaitingReturn = (order: Order): boolean => listLinks(order).some(({ sent, back }) => sent > back)
+
+/** A replacement's old units that are neither back nor written off, line by line. */
+export const listAwaitedUnits = (order: Order): ItemUnits[] =>
+  listLinks(order).flatMap(({ sku, sent, back }) => (sent > back ? { name: sku, quantity: sent - back } : []))
 
 /** A replacement's return is recorded on it for the stock, and on the original for the money. It must count once. */
 function matchReturns([own, ...replacements]: SentItem[]): void {

@@ -1,8 +1,11 @@
 import type { OrderWithBuyer } from '@bazaar/contract'
+import { formatUnits } from '@bazaar/contract/rules/item-states'
+import { listAwaitedUnits } from '@bazaar/contract/rules/sent-items'
 import { useEffect, useLayoutEffect } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
 import { useAction } from '../../shared/ui/hooks.ts'
 import { formatCurrency } from '../state/format.ts'
+import { getProductTitle } from '../state/product-state.ts'
 import { buildHref, replaceRoute, route } from '../state/router.ts'
 import { Button, ButtonLink } from '../ui/button.tsx'
 import { ErrorAlert } from '../ui/form.tsx'
@@ -116,7 +119,7 @@ function OrderRow({ order, isOpen }: { order: OrderWithBuyer; isOpen: boolean })
         <bdi class={name ? 'clip' : 'clip quiet'}>{name ?? describeUnknownCustomer(order)}</bdi>
         <TestBadge order={order} />
       </span>
-      <span class="what clip quiet">{summarizeLines(order, getExchangedStates(order))}</span>
+      <ItemsCell order={order} />
       <span class="date quiet">{formatOrderTime(Date.parse(createdAt ?? ''))}</span>
       <span class="status">
         <StatusBadge order={order} />
@@ -126,6 +129,18 @@ function OrderRow({ order, isOpen }: { order: OrderWithBuyer; isOpen: boolean })
       <span class="money">{formatCurrency(type === 'sell' ? -total : total)}</span>
     </a>
   )
+}
+
+/** Under Awaiting return, a replacement's row names the old items instead of those that it sent. */
+function ItemsCell({ order }: { order: OrderWithBuyer }) {
+  const { tab, text } = orderQuery.value
+  const awaited = tab === 'awaiting-return' && text === '' ? listAwaitedUnits(order) : []
+  if (awaited.length === 0)
+    return <span class="what clip quiet">{summarizeLines(order, getExchangedStates(order))}</span>
+
+  // This text wraps, because clipping a long title would cut off its size.
+  const items = formatUnits(awaited.map(units => ({ ...units, title: getProductTitle(units.name) })))
+  return <span class="what quiet">{t('Not back yet: {items}', { items })}</span>
 }
 
 function EmptyList() {

@@ -3,11 +3,13 @@
 import type { OrderDetails } from '@bazaar/contract'
 import { getReturnedValue } from '@bazaar/contract/rules/exchange-refunds'
 import { sumAmounts } from '@bazaar/contract/rules/money'
+import { useState } from 'preact/hooks'
 import { t } from '../../../shared/i18n.ts'
 import { formatCurrency } from '../../state/format.ts'
 import { hasPendingRequest } from '../../state/outbox.ts'
 import { getProductTitle } from '../../state/product-state.ts'
 import { Button } from '../../ui/button.tsx'
+import { Dialog, DialogActions } from '../../ui/dialog.tsx'
 import { Notice } from '../../ui/layout.tsx'
 import type { OrderControls } from '../model/order-controls.ts'
 import { getLineTitle } from '../model/order-helpers.ts'
@@ -17,23 +19,62 @@ import { type Item, isRoundingError, recordOldUnit } from '../model/replacements
 import { recordReturn } from '../model/return-plan.ts'
 
 type Action = [label: string, run: () => Promise<unknown>]
-type Step = { text: string; actions?: Action[]; isNeutral?: boolean }
+type WriteOff = { item: Item; product: string }
+type Step = { text: string; actions?: Action[]; isNeutral?: boolean; writeOff?: WriteOff }
 type Props = { order: OrderDetails; items: readonly Item[]; controls: OrderControls }
 
 export function ExchangeSteps({ order, items, controls }: Props) {
+  const [askedWriteOff, setAskedWriteOff] = useState<WriteOff | null>(null)
   const isBusy = controls.isBusy || hasPendingRequest('/orders')
   const steps = [...items.flatMap(item => listItemSteps(order, item)), ...listMoneySteps(order, items)]
 
   // A slow double click would restock two units. With its text in the key, the notice is replaced after the first,
   // and the admin ignores a second click that lands on a new element.
-  return steps.map(({ text, actions = [], isNeutral }, index) => (
+  const notices = steps.map(({ text, actions = [], isNeutral, writeOff }, index) => (
     <Notice key={`${index} ${text}`} isNeutral={isNeutral}>
       <p>{text}</p>
       {actions.map(([label, run]) => (
         <Button key={label} class="exchange-step" disabled={isBusy} onClick={() => controls.run(run)} label={label} />
       ))}
+      {writeOff && (
+        <Button
+          class="exchange-step"
+          disabled={isBusy}
+          onClick={() => setAskedWriteOff(writeOff)}
+          label={t('Write off')}
+        />
+      )}
     </Notice>
   ))
+
+  return (
+    <>
+      {notices}
+      {askedWriteOff && (
+        <WriteOffDialog {...askedWriteOff} controls={controls} onClose={() => setAskedWriteOff(null)} />
+      )}
+    </>
+  )
+}
+
+type WriteOffDialogProps = WriteOff & { controls: OrderControls; onClose: () => void }
+
+/** `item` dates from when the dialog opened. If someone else records that unit first, no other one is written off. */
+function WriteOffDialog({ item, product, controls, onClose }: WriteOffDialogProps) {
+  const confirm = () => {
+    onClose()
+    void controls.run(() => recordOldUnit(item, { restock: false }))
+  }
+
+  return (
+    <Dialog title={t('Write off 1 × {product}?', { product })} onClose={onClose}>
+      <p>{t('The old item is no longer expected back, and nothing is restocked.')}</p>
+      <p class="quiet">{t('You can’t undo this.')}</p>
+      <DialogActions onCancel={onClose}>
+        <Button variant="danger" onClick={confirm} label={t('Write off')} />
+      </DialogActions>
+    </Dialog>
+  )
 }
 
 function listItemSteps(shown: OrderDetails, item: Item): Step[] {
@@ -48,15 +89,10 @@ function listItemSteps(shown: OrderDetails, item: Item): Step[] {
     })
 
   if (old && away > 0 && (!shown.replaces || shown.number === order.number)) {
-    const text = t('Replaced, and not back in stock: {units} × {product}', {
-      units: away,
-      product: getProductTitle(old.sku),
-    })
-    const actions: Action[] = [
-      [t('Old item is back'), () => recordOldUnit(item)],
-      [t('Write off'), () => recordOldUnit(item, { restock: false })],
-    ]
-    steps.push({ text, actions, isNeutral: true })
+    const oldProduct = getProductTitle(old.sku)
+    const text = t('Replaced, and not back in stock: {units} × {product}', { units: away, product: oldProduct })
+    const actions: Action[] = [[t('Old item is back'), () => recordOldUnit(item)]]
+    steps.push({ text, actions, isNeutral: true, writeOff: { item, product: oldProduct } })
   }
 
   if (unrecorded > 0 && shown.lines.includes(paidLine)) {

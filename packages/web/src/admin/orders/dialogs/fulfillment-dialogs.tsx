@@ -19,7 +19,7 @@ import { formatDuration } from '../model/order-timeline.ts'
 import { assertUnchangedInStripe, shipOrder, updateOrderIfUnchanged } from '../model/order-updates.ts'
 import { manualRefundHint } from '../model/refund-form.ts'
 import { getDueAfterCancellation, getRefundableAmount } from '../model/refund-plan.ts'
-import { returnReplacedItems } from '../model/return-plan.ts'
+import { isUnsent, type ReturnRow, returnReplacedItems } from '../model/return-plan.ts'
 import { willCustomerSeeTracking } from '../model/tracking-visibility.ts'
 import { RefundMethodField } from './refund-method-field.tsx'
 import { RestockField, useRestockChoice } from './restock-choice.tsx'
@@ -160,13 +160,7 @@ export function CancelDialog({ state }: { state: DialogState }) {
       <EarlierRefunds order={order} />
       <ReplacementList {...replacements} />
       <AwayItemsNotice order={order} />
-      {rows.some(({ kind }) => kind === 'exchanged') && (
-        <p>
-          {t('This takes back: {items}', {
-            items: rows.map(({ item, units }) => `${units} × ${getLineTitle(item.line)}`).join(', '),
-          })}
-        </p>
-      )}
+      {rows.some(({ kind }) => kind === 'exchanged') && <CanceledItems rows={rows} />}
       {refundsNow && canRefund(order) && methodField}
       {refundsNow && (
         <p>{method ? manualRefundHint : t('{amount} goes back to the original payment method.', values)}</p>
@@ -185,5 +179,18 @@ export function CancelDialog({ state }: { state: DialogState }) {
       )}
       <p class="quiet">{t('You can’t undo this.')}</p>
     </OrderDialog>
+  )
+}
+
+function CanceledItems({ rows }: { rows: readonly ReturnRow[] }) {
+  const format = ({ item, units }: ReturnRow) => `${units} × ${getLineTitle(item.line)}`
+  const sent = rows.filter(row => !isUnsent(row)).map(format)
+  const unsent = rows.filter(isUnsent).map(format)
+
+  return (
+    <>
+      {sent.length > 0 && <p>{t('This takes back: {items}', { items: sent.join(', ') })}</p>}
+      {unsent.length > 0 && <p>{t('This won’t be sent: {items}', { items: unsent.join(', ') })}</p>}
+    </>
   )
 }

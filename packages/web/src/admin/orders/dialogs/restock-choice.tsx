@@ -8,11 +8,12 @@ import { Notice } from '../../ui/layout.tsx'
 import { CountButton } from '../components/count-dialog.tsx'
 import type { Replacements } from '../components/replacement-links.tsx'
 import { isReplacement } from '../model/order-helpers.ts'
-import type { ReturnChoice, ReturnRow } from '../model/return-plan.ts'
+import { isUnsent, type ReturnChoice, type ReturnRow } from '../model/return-plan.ts'
 import { describeUncounted, fetchShortCounts, listCountsToCheck, listUncounted } from '../model/uncounted-products.ts'
 
 interface RestockChoice extends ReturnChoice {
   readonly toggle: () => void
+  readonly toggleUnsent: () => void
   /** The dialog must not be submitted until the counts and the replacements have been checked. */
   readonly isChecking: boolean
   readonly warning: string | null
@@ -27,6 +28,7 @@ export function useRestockChoice(
   isOnByDefault = true,
 ): RestockChoice {
   const [chosen, setChosen] = useState<boolean | null>(null)
+  const [chosenForUnsent, setChosenForUnsent] = useState<boolean | null>(null)
   const counts = useShortCounts(order)
 
   const uncounted = listUncounted(order, counts.names)
@@ -35,12 +37,24 @@ export function useRestockChoice(
     describeUncounted(order, uncounted.filter(isPicked)) ??
     (counts.hasFailed ? t('Couldn’t check the last count of these items.') : null) ??
     describeReplaced(order, replacements, picked)
-  const restock = chosen ?? (isOnByDefault && warning === null)
+
+  // An unshipped replacement is still on the shelf, so it's restocked by default even if the shipped items aren't.
+  const restockUnsent = chosenForUnsent ?? chosen ?? true
+  const isOnlyBoxUnchecked = areAllUnsent(picked) && !restockUnsent
+  const restock = !isOnlyBoxUnchecked && (chosen ?? (isOnByDefault && warning === null))
+
   const isChecking = counts.isLoading || replacements.isLoading
-  const toggle = () => setChosen(!restock)
+  const toggle = () => {
+    // While both checkboxes are shown, a click on one must not move the other.
+    setChosenForUnsent(picked.some(isUnsent) ? restockUnsent : null)
+    setChosen(!restock)
+  }
+  const toggleUnsent = () => setChosenForUnsent(!restockUnsent)
   const { rows } = replacements
-  return { rows, picked, restock, toggle, isChecking, warning, uncounted }
+  return { rows, picked, restock, restockUnsent, toggle, toggleUnsent, isChecking, warning, uncounted }
 }
+
+const areAllUnsent = (rows: readonly ReturnRow[]): boolean => rows.length > 0 && rows.every(isUnsent)
 
 /** Reads the histories again after a count or a delivery, which may have ended the doubt. */
 function useShortCounts(order: OrderDetails): { names: readonly string[]; isLoading: boolean; hasFailed: boolean } {
@@ -71,12 +85,14 @@ function describeReplaced(
   return isUnknown || mayBeLost ? t('Replaced items may be lost or broken.') : null
 }
 
-export function RestockField({ choice, label }: { choice: RestockChoice; label: string }) {
+type RestockFieldProps = { choice: RestockChoice; label: string }
+
+export function RestockField({ choice, label }: RestockFieldProps) {
   const { warning } = choice
 
   return (
     <>
-      <Checkbox checked={choice.restock} onChange={choice.toggle} label={label} />
+      <RestockCheckboxes choice={choice} label={label} />
       {warning && (
         <Notice isAlert title={warning}>
           {t('Put them back in stock only if you have them.')}
@@ -85,6 +101,20 @@ export function RestockField({ choice, label }: { choice: RestockChoice; label: 
           ))}
         </Notice>
       )}
+    </>
+  )
+}
+
+function RestockCheckboxes({ choice, label }: RestockFieldProps) {
+  const unsent = { checked: choice.restockUnsent, onChange: choice.toggleUnsent }
+  const others = { checked: choice.restock, onChange: choice.toggle }
+  if (areAllUnsent(choice.picked)) return <Checkbox {...unsent} label={label} />
+  if (!choice.picked.some(isUnsent)) return <Checkbox {...others} label={label} />
+
+  return (
+    <>
+      <Checkbox {...unsent} label={t('Put the unshipped replacement back in stock')} />
+      <Checkbox {...others} label={t('Put the other items back in stock')} />
     </>
   )
 }

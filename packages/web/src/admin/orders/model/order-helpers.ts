@@ -6,7 +6,7 @@ import { storeKeyPrefix } from '@bazaar/contract/rules/order-status'
 import { getReplacedNumber } from '@bazaar/contract/rules/replacements'
 import { isStoreAdjustment } from '../../../shared/adjustments.ts'
 import { t } from '../../../shared/i18n.ts'
-import { getRefundableAmount } from './refund-plan.ts'
+import { getRefundableAmount, isUnshipped } from './refund-plan.ts'
 
 /** Returns the index of the log entry that last changed the order. A higher number means a newer version. */
 export const getVersionNumber = ({ version }: OrderDetails): number => Number(/\d+/.exec(version ?? '')?.[0] ?? 0)
@@ -79,7 +79,7 @@ export function isRefundedWithoutReturn(order: OrderDetails): boolean {
   return hasPaidItems && sumIssuedRefunds(order) > 0 && getRefundableAmount(order) === 0 && !order.payment?.chargedBack
 }
 
-/** Lists what the customer keeps. If that's nothing, it lists what was taken back. */
+/** Lists what the customer keeps. If that's nothing, it lists what was taken back or never sent. */
 export function summarizeLines(order: OrderDetails, exchanged: readonly ItemState[] | null = null): string {
   const isCanceledSale = order.state === 'cancelled' && Boolean(order.paidAt)
   const kept = isCanceledSale ? [] : getUnreturnedLines(order)
@@ -88,11 +88,22 @@ export function summarizeLines(order: OrderDetails, exchanged: readonly ItemStat
     return isRefundedWithoutReturn(order) ? t('Refunded: {items}', { items }) : items
   }
 
+  const parts = [
+    describeEndedItems(listUnits(exchanged ?? [], 'returned'), true),
+    describeEndedItems(listUnits(exchanged ?? [], 'notSent'), false),
+  ]
+
   // The order list may have only some of an order's replacements, and not the one that came back.
-  const units = listUnits(exchanged ?? [], 'returned', 'notSent')
-  const takenBack = units.length > 0 ? units : order.lines
-  const items = takenBack.map(line => formatUnits(getLineTitle(line), line.quantity)).join(', ')
-  return items && t('Taken back: {items}', { items })
+  return parts.filter(Boolean).join(' · ') || describeEndedItems(order.lines, !isUnshipped(order))
+}
+
+function describeEndedItems(
+  lines: readonly Pick<OrderLine, 'name' | 'title' | 'quantity'>[],
+  hasLeft: boolean,
+): string {
+  const items = lines.map(line => formatUnits(getLineTitle(line), line.quantity)).join(', ')
+  if (items === '') return ''
+  return hasLeft ? t('Taken back: {items}', { items }) : t('Not sent: {items}', { items })
 }
 
 /** The customer number that an integration has set. The online store's own is only there to apply purchase limits. */

@@ -5,7 +5,7 @@ import { isPickup, listWithdrawals } from '@bazaar/contract/rules/order-status'
 import { t } from '../../../shared/i18n.ts'
 import { formatCurrency, formatInteger } from '../../state/format.ts'
 import { getExchangedStates } from './item-states.ts'
-import { getLineTitle, getOrderedTitle, isOnlineOrder, isReplacement } from './order-helpers.ts'
+import { countUnreturnedUnits, getLineTitle, getOrderedTitle, isOnlineOrder, isReplacement } from './order-helpers.ts'
 import { isUnshipped, type Quantities } from './refund-plan.ts'
 import type { Item } from './replacements.ts'
 import { quoteWithdrawnItems } from './withdrawal-wording.ts'
@@ -151,12 +151,19 @@ function describeStateChange(
   if (state === 'cancelled') {
     if (isOnlineOrder(order) && !isPaid) return t('Checkout closed without a payment')
     if (restocked === undefined) return t('Canceled and restocked')
-    return restocked === 0 ? t('Canceled without restocking') : t('Canceled')
+    return restocked === 0 ? describeUnrestockedCancellation(order) : t('Canceled')
   }
 
   if (hold === undefined) return null
   if (isOnlineOrder(order)) return t('Items reserved until the payment arrives')
   return t('Reserved for another {time}', { time: formatDuration(hold) })
+}
+
+/** A replacement's items are restocked on the replacement, so the original's cancellation can't speak for them. */
+function describeUnrestockedCancellation(order: OrderDetails): string {
+  const hasEndedReplacement = getExchangedStates(order)?.some(({ item }) => item.old && item.takenBack > 0)
+  if (!hasEndedReplacement) return t('Canceled without restocking')
+  return countUnreturnedUnits(order) > 0 ? t('Canceled without restocking the remaining items') : t('Canceled')
 }
 
 function describeShipping({ packed, tracking }: OrderChange, progress: Progress): string | null {

@@ -18,6 +18,9 @@ export interface ReturnRow {
   kind: 'own' | 'exchanged'
 }
 
+/** Whether the row's item belongs to a replacement that hasn't shipped. */
+export const isUnsent = ({ kind, item }: ReturnRow): boolean => kind === 'exchanged' && !item.order.packed
+
 export function listReturnRows(order: OrderDetails, replacements: readonly OrderDetails[]): ReturnRow[] {
   const items = order.state === 'placed' ? listSentItems(order, replacements) : []
 
@@ -40,6 +43,8 @@ export interface ReturnChoice {
   readonly rows: readonly ReturnRow[]
   readonly picked: readonly ReturnRow[]
   readonly restock: boolean
+  /** Takes the place of `restock` for the items of replacements that haven't shipped. */
+  readonly restockUnsent: boolean
 }
 
 /**
@@ -48,7 +53,7 @@ export interface ReturnChoice {
  */
 export async function returnReplacedItems(
   seen: OrderDetails,
-  { rows, picked, restock }: ReturnChoice,
+  { rows, picked, restock, restockUnsent }: ReturnChoice,
 ): Promise<{ order: OrderDetails; quantities: Quantities }> {
   // Someone may have exchanged an item since the dialog opened.
   const needsCheck = picked.some(({ kind }) => seen.packed || kind === 'exchanged')
@@ -62,8 +67,7 @@ export async function returnReplacedItems(
   for (const replacement of replacements) {
     const itsRows = exchanged.filter(({ item }) => item.order.number === replacement.number)
     const quantities = new Map(itsRows.map(({ item, units }) => [item.line.name, units]))
-    // What hasn't shipped is still on the shelf.
-    await recordReturn(replacement, quantities, restock || !replacement.packed)
+    await recordReturn(replacement, quantities, replacement.packed ? restock : restockUnsent)
   }
 
   const order = exchanged.length > 0 ? await loadOrder(seen.number) : seen
