@@ -35,7 +35,7 @@ function terminateInstance(account: FakeAccount): void {
   }
 }
 
-/** Runs the app as the CDK does. Returns the template, and the errors that keep the CDK from deploying it. */
+/** Runs the app as the CDK does. Returns the template, the stack's tags, and the errors that block a deployment. */
 async function synthesize({
   isDeploying = true,
   hasCredentials = true,
@@ -61,9 +61,9 @@ async function synthesize({
     launcher,
   })
 
-  const [{ messages, templateFile }] = new CloudAssembly(directory).stacks
+  const [{ messages, templateFile, tags }] = new CloudAssembly(directory).stacks
   const errors = messages.filter(({ level }) => level === 'error').map(({ entry }) => entry.data)
-  return { errors: errors.join('\n'), template: readFileSync(join(directory, templateFile), 'utf8') }
+  return { errors: errors.join('\n'), template: readFileSync(join(directory, templateFile), 'utf8'), tags }
 }
 
 t.test("cdk deploy stops and names the cause whenever it can't read the last deployment", async t => {
@@ -328,6 +328,17 @@ t.test('a shop in a database can change its number of replicas', async t => {
 
   const { errors, template } = await synthesize({ context: { replicas: '5' } })
   t.strictSame([errors, readChoices(template).replicas], ['', '5'])
+})
+
+t.test("the feature flags in cdk.json change neither the template nor the stack's tags", async t => {
+  createAccount()
+  const flags = JSON.parse(readFileSync(new URL('../cdk.json', import.meta.url), 'utf8')).context
+
+  for (const context of [{}, { adminToken: '/shop/admin-token', database: '/shop/database' }]) {
+    const withFlags = await synthesize({ context: { ...flags, ...context } })
+    t.hasStrict(withFlags, { errors: '', tags: { Name: 'Bazaar', 'bazaar:stack': 'Bazaar' } })
+    t.strictSame(withFlags, await synthesize({ context }))
+  }
 })
 
 t.test('only a deployment prints the sign-in code', async t => {

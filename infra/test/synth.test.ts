@@ -18,6 +18,8 @@ t.test('cdk synth works offline without credentials, and its output passes cfn-l
   const env = {
     ...process.env,
     AWS_EC2_METADATA_DISABLED: 'true',
+    // In CI, the CDK leaves out its notice about feature flags.
+    CI: 'false',
     AWS_CONFIG_FILE: '/dev/null',
     AWS_SHARED_CREDENTIALS_FILE: '/dev/null',
   }
@@ -49,6 +51,7 @@ t.test('cdk synth works offline without credentials, and its output passes cfn-l
   })
   t.equal(status, 0, stderr)
   t.notMatch(stdout + stderr, context['signIn:Bazaar'].code, "the sign-in code isn't printed")
+  t.notMatch(stderr, 'feature flags', 'cdk.json sets every feature flag; see README.md')
 
   const file = join(tempDir, 'Bazaar.template.json')
   const template = JSON.parse(readFileSync(file, 'utf8')) as Template & { Parameters?: object }
