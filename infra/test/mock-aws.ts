@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { CloudFormationClient, GetTemplateCommand } from '@aws-sdk/client-cloudformation'
+import * as ec2 from '@aws-sdk/client-ec2'
 import { parse as parseYaml } from 'yaml'
 import { waitFor } from '../../test/support/wait.ts'
 
@@ -12,6 +13,7 @@ export const repositoryRoot = fileURLToPath(new URL('../..', import.meta.url))
 export const region = 'us-east-1'
 export const mockImageId = 'ami-0123456789abcdef0'
 const startTimeoutMs = 300_000
+const credentials = { accessKeyId: 'test', secretAccessKey: 'test' }
 
 /** The mock's only image: an Ubuntu release, as Canonical describes it. */
 const images = [
@@ -42,10 +44,12 @@ export function hasMoto(): boolean {
 export class MockAws {
   readonly #server: ChildProcess
   readonly #registry = spawnSync('npm', ['config', 'get', 'registry'], { encoding: 'utf8' }).stdout.trim()
+  readonly #ec2: ec2.EC2Client
   readonly url: string
 
   private constructor(server: ChildProcess, url: string) {
     this.#server = server
+    this.#ec2 = new ec2.EC2Client({ region, endpoint: url, credentials })
     this.url = url
   }
 
@@ -86,10 +90,25 @@ export class MockAws {
 
   /** Returns the template that a stack was created from. */
   async getTemplate(stack: string): Promise<unknown> {
-    const credentials = { accessKeyId: 'test', secretAccessKey: 'test' }
     const client = new CloudFormationClient({ region, endpoint: this.url, credentials })
     const { TemplateBody = '' } = await client.send(new GetTemplateCommand({ StackName: stack }))
     return parseYaml(TemplateBody)
+  }
+
+  /** Returns the private key. */
+  async createKeyPair(name: string): Promise<string> {
+    const { KeyMaterial = '' } = await this.#ec2.send(new ec2.CreateKeyPairCommand({ KeyName: name }))
+    return KeyMaterial
+  }
+
+  /** IP addresses are left out, because the mock keeps them when their stack is deleted. */
+  async countInstancesAndVolumes(): Promise<{ instances: number; volumes: number }> {
+    const { Reservations = [] } = await this.#ec2.send(new ec2.DescribeInstancesCommand({}))
+    const { Volumes = [] } = await this.#ec2.send(new ec2.DescribeVolumesCommand({}))
+
+    const instances = Reservations.flatMap(({ Instances = [] }) => Instances)
+    const liveInstances = instances.filter(({ State }) => State?.Name !== 'terminated')
+    return { instances: liveInstances.length, volumes: Volumes.length }
   }
 
   async createInstanceProfile(name: string): Promise<void> {

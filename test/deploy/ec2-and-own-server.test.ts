@@ -2,10 +2,10 @@
 import t from 'tap'
 import { type BaseImage, buildBaseImage, findMissingPrerequisite } from '../support/deploy/base-image.ts'
 import { createInstanceDirectory, getInstanceSkipReason } from '../support/deploy/mock-ec2-instance.ts'
-import { getCdkSkipReason } from '../support/deploy/template.ts'
 import { s3SkipReason } from '../support/s3-server.ts'
 import { isSoak } from '../support/soak.ts'
 import { createTempDirectory } from '../support/temp-directory.ts'
+import { getWalkthroughSkipReason } from './aws-walkthrough.ts'
 import { testEc2Instance } from './ec2-instance.ts'
 import { testOwnServer } from './own-server.ts'
 
@@ -14,11 +14,11 @@ const skip = getInstanceSkipReason()
 if (skip === null) await buildBaseImage(directory).then(testDeployments, handleImageError)
 else t.pass('deployments', { skip })
 
-function testDeployments(image: BaseImage): void {
+async function testDeployments(image: BaseImage): Promise<void> {
   // A soak checks the instance's speed goals, so there the deployments take turns.
   t.jobs = isSoak ? 1 : 2
 
-  t.test('deploying to an EC2 instance', { skip: getCdkSkipReason() ?? false }, t =>
+  t.test('deploying to an EC2 instance', { skip: (await getWalkthroughSkipReason()) ?? false }, t =>
     testEc2Instance(t, image, createTempDirectory({ parent: directory, prefix: 'instance-' })),
   )
 

@@ -14,6 +14,7 @@ import { repoRoot } from '../support/exec.ts'
 import { S3Server, s3SkipReason } from '../support/s3-server.ts'
 import { isSoak, skipUnlessSoak } from '../support/soak.ts'
 import { waitFor } from '../support/wait.ts'
+import { AwsWalkthrough } from './aws-walkthrough.ts'
 import { testCommands, testHeldPort, testLostLog, testStoppedShop } from './instance-commands.ts'
 
 /** Speed goals. Only a soak checks them, because it runs this test by itself. */
@@ -59,14 +60,11 @@ export async function testEc2Instance(t: Test, image: BaseImage, directory: stri
   const cdkOutput = join(directory, 'cdk.out')
   const https: Record<string, string> = image.hasCaddy ? { domain, orders: 'open' } : {}
 
-  const getUserData = async (commit: string, context: Record<string, string> = {}) => {
-    const defaults = { repository: 'file:///srv/bazaar', commit, registry: mockAwsUrl, port: String(port) }
-    return extractUserData(
-      await synthesizeTemplate({ ...defaults, adminToken: 'owner', ...context }, cdkOutput),
-      signalUrl + commit,
-    )
-  }
-  const firstUserData = await getUserData(firstCommit)
+  const defaults = { repository: 'file:///srv/bazaar', registry: mockAwsUrl, adminToken: 'owner' }
+  const getUserData = async (commit: string, context: Record<string, string> = {}) =>
+    extractUserData(await synthesizeTemplate({ ...defaults, commit, ...context }, cdkOutput), signalUrl + commit)
+
+  const walkthrough = await AwsWalkthrough.start(t, instance, repository, { ...defaults, 'signIn:Bazaar': signInCode })
 
   /** Returns the settings for a private repository, whose key is in the named parameter. */
   const withKey = (repository: string, repositoryKey: keyof typeof secrets) => {
@@ -126,6 +124,13 @@ export async function testEc2Instance(t: Test, image: BaseImage, directory: stri
   const soakStep: typeof step = (title, scenario) =>
     isSoak ? step(title, scenario) : t.test(title, { skip: skipUnlessSoak }, scenario)
 
+  let firstUserData = ''
+  await step("the guide's `cdk deploy` creates the stack", async t => {
+    const template = await walkthrough.deploy(t)
+    t.notMatch(JSON.stringify(template), signInCode.code)
+    firstUserData = extractUserData(template, signalUrl + firstCommit)
+  })
+
   await step('a new instance takes orders after its first boot, and signals success', async t => {
     const startedAt = performance.now()
     const signal = await instance.boot(firstUserData)
@@ -135,8 +140,14 @@ export async function testEc2Instance(t: Test, image: BaseImage, directory: stri
     t.comment(`first boot: ${(elapsedMs / 1000).toFixed(1)} s`)
     if (isSoak) t.ok(elapsedMs < firstBootGoalMs, `the first boot took ${elapsedMs} ms`)
 
+    await walkthrough.order(t)
     placedOrders.push(await placeOrder())
   })
+
+  await step("the guide's benchmark passes", t => walkthrough.benchmark(t))
+  await step("in the guide's shell, the shop survives its leader with identical logs", t => walkthrough.killLeader(t))
+  // The mock of AWS doesn't control the container, so the later steps still have their instance.
+  await step("the guide's last steps delete the stack and then its volume", t => walkthrough.destroy(t))
 
   await step("the deployer's link signs in as the owner, once, and the instance never has its code", async t => {
     const responses = await Promise.all([signIn(), signIn()])
@@ -148,7 +159,7 @@ export async function testEc2Instance(t: Test, image: BaseImage, directory: stri
 
     sessionToken = responses.find(({ data }) => data).data.token
     t.hasStrict(await requestAsDeployer('/sessions'), { data: [{ name: null }] })
-    t.notMatch(readFileSync(join(cdkOutput, 'Bazaar.template.json')) + instance.console(), signInCode.code)
+    t.notMatch(instance.console(), signInCode.code)
   })
 
   await step('every process runs unprivileged, and only the frontend may bind a low port', async t => {

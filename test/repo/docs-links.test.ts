@@ -47,6 +47,8 @@ t.test('released links to sections that were moved or renamed still resolve', as
     assertTargetExists(t, 'docs/operations/postgresql.md', anchor, anchor)
   }
 
+  assertTargetExists(t, 'docs/operations/aws.md', 'deploy-the-shop', 'deploy-the-shop')
+
   const upgradeAnchors = ['from-09adacd8-or-earlier', 'from-44416a41-or-earlier']
   const rollbackAnchors = [
     'roll-back-to-an-older-release',

@@ -52,6 +52,28 @@ export function extractCommands(document: string): DocCommand[] {
   return commands
 }
 
+export interface GuideStep {
+  commands: string[]
+  /** The inline code in the text after the commands, which describes their result. */
+  quotedOutput: string[]
+}
+
+/** Returns the numbered steps under a second-level heading. Each step must have one shell block. */
+export function extractSteps(document: string, heading: string): GuideStep[] {
+  const sections = readRepoFile(document).split(/^## /m)
+  const section = sections.find(text => text.startsWith(`${heading}\n`))
+  if (section === undefined) throw new Error(`${document} has no section "${heading}"`)
+
+  const [, ...steps] = section.split(/^\d+\. /m)
+  return steps.map(step => {
+    const [, language = '', code = '', result = '', ...otherBlocks] = step.split(codeBlockPattern)
+    if (code === '' || otherBlocks.length > 0) throw new Error(`expected one shell block in ${document}: ${step}`)
+
+    const quotedOutput = Array.from(result.matchAll(/`([^`]+)`/g), ([, text = '']) => text)
+    return { commands: parseShellBlock(language, code), quotedOutput }
+  })
+}
+
 /** Returns the commands of a code block without comments, or nothing if it isn't a shell block. */
 function parseShellBlock(language: string, code: string): string[] {
   const lines = code
