@@ -67,6 +67,7 @@ t.test("a node with an outdated product file keeps node c's new price when it re
   await waitUntilLinked()
 
   t.equal((await withQuorum(() => b.requestOrThrow('GET', '/products/LP'))).price, 30)
+  t.match(b.output, 'by another node: "LP" 30, not 24')
   await waitForStatus(a, /^node c has a different --products file than this node; /m)
 })
 

@@ -5,33 +5,36 @@ import type { SeedProduct } from '@bazaar/contract'
 import { writeFileAtomic } from '@bazaar/data-directory'
 
 /**
- * Remembers that a cluster node has applied its product list. Another node may have applied a newer list since, and
- * applying this one again after a restart would put the old prices back.
+ * The rows of the product list that a cluster node has last applied. Another node may have applied a newer list since,
+ * and applying these rows again after a restart would put the old prices back.
+ *
+ * Each row has its own hash, because an untouched file yields another list once a sale in it starts or ends.
  */
 export interface AppliedList {
-  isApplied(): boolean
-  markApplied(): Promise<void>
+  has(row: SeedProduct): boolean
+  save(rows: readonly SeedProduct[]): Promise<void>
 }
 
-export async function openAppliedList(
-  directory: string,
-  products: readonly SeedProduct[],
-  warn: (message: string) => void,
-): Promise<AppliedList> {
+export async function openAppliedList(directory: string, warn: (message: string) => void): Promise<AppliedList> {
   const path = join(directory, 'applied-products')
-  const digest = hash('sha256', JSON.stringify(products))
-  let savedDigest = await readFile(path, 'utf8').catch(error => {
-    if (error.code === 'ENOENT') return null
+  const text = await readFile(path, 'utf8').catch(error => {
+    if (error.code === 'ENOENT') return ''
     throw new Error(`can't read ${path}: ${error.message}; deleting it applies the product file again`)
   })
+  let digests = new Set(text.split('\n'))
 
   return {
-    isApplied: () => savedDigest === digest,
-    async markApplied() {
-      savedDigest = digest
-      await writeFileAtomic(path, digest).catch(error => {
-        warn(`the next start will apply the product file again, because ${path} can't be saved: ${error.message}`)
+    has: row => digests.has(hashRow(row)),
+    async save(rows) {
+      digests = new Set(rows.map(hashRow))
+      await writeFileAtomic(path, [...digests].join('\n')).catch(error => {
+        warn(`the next start may apply the product file again, because ${path} can't be saved: ${error.message}`)
       })
     },
   }
+}
+
+/** Covers only what a list can change in an existing product. Twelve characters keep a large shop's set small. */
+function hashRow({ name, price, title, sku }: SeedProduct): string {
+  return hash('sha256', JSON.stringify([name, price, title, sku]), 'base64').slice(0, 12)
 }

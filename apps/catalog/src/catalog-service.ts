@@ -50,7 +50,7 @@ export async function buildCatalogService(options: CatalogServiceOptions) {
   const keyPrefix = hasCustomProducts ? priceImportKeyPrefix(null) : seedKeyPrefix
   const importDeps = { catalog, commands, clock, products: initialProducts, keyPrefix, isPaused }
   const seeder = new ProductSeeder(importDeps)
-  const appliedList = hasCustomProducts && options.isMultiNode ? await openAppliedList(directory, products, warn) : null
+  const appliedList = hasCustomProducts && options.isMultiNode ? await openAppliedList(directory, warn) : null
   const listSync = hasCustomProducts ? new ProductListSync({ ...importDeps, appliedList }) : null
 
   const importProducts = (): void => {

@@ -156,12 +156,7 @@ export class ProductListSync extends ProductImportJob {
     if (!catalog.products.isSeeded) return false
 
     const rows = matchRows(products, catalog.products)
-    if (appliedList?.isApplied()) {
-      this.#changes ??= { ...summarizeChanges(rows, catalog.products), added: [], repriced: [] }
-      this.#isFinished = true
-      return true
-    }
-
+    if (appliedList) for (const row of rows) row.wasApplied = appliedList.has(row.imported)
     this.#changes ??= summarizeChanges(rows, catalog.products)
 
     const importableRows = rows.filter(row => !this.#rejectedNames.has(row.imported.name))
@@ -171,7 +166,7 @@ export class ProductListSync extends ProductImportJob {
     // The import is finished only once the catalog has seen every change in the log.
     if (pendingCommands.length > 0) return false
 
-    if (appliedList) await appliedList.markApplied()
+    if (appliedList) await appliedList.save(importableRows.map(row => row.imported))
     this.#isFinished = true
     return true
   }
@@ -190,6 +185,8 @@ export class ProductListSync extends ProductImportJob {
 interface MatchedRow {
   imported: InitialProduct
   product: Readonly<CatalogProduct> | null
+  /** True if this cluster node has applied the same row before. */
+  wasApplied?: boolean
 }
 
 /**
@@ -232,7 +229,8 @@ function getSku({ name, sku }: InitialProduct): string {
 }
 
 /** Returns the next command that applies a row of the product list to the shop, or null if the row is fully applied. */
-function buildImportCommand({ imported, product }: MatchedRow): Command | null {
+function buildImportCommand({ imported, product, wasApplied }: MatchedRow): Command | null {
+  if (wasApplied) return null
   if (product === null) return buildAddCommand(imported, buildCommandKey(priceImportKeyPrefix(null), imported.name))
 
   const { name, listed } = product
@@ -257,12 +255,12 @@ function summarizeChanges(rows: readonly MatchedRow[], products: ProductStore): 
   for (const row of rows) {
     const { imported, product } = row
     if (product === null) {
-      changes.added.push(imported.name)
+      if (!row.wasApplied) changes.added.push(imported.name)
       continue
     }
     if (product.price === imported.price) continue
 
-    // If the row was already applied, its price has been changed by hand since, and the manual price wins.
+    // If the row was already applied, the price has since been changed by hand or by another node, and that price wins.
     if (buildImportCommand(row) === null) {
       changes.overruled.push({ name: product.name, price: product.price, listed: imported.price })
     } else {

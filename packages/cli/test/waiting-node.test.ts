@@ -10,7 +10,7 @@ t.test("service install doesn't say that the shop is running while a node waits 
   writeFileSync(join(data, 'machine.json'), '{}')
 
   await reportStart(data, '')
-  t.match(output[0], /^bazaar\.service has started, but is waiting for the other nodes; /)
+  t.match(output[0], /^bazaar\.service has started, but this node is still waiting; /)
   t.equal(output[1], '  this node is cut off')
 
   readiness = { status: 'ready' }

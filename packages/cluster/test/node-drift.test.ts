@@ -38,7 +38,7 @@ t.test('a renewal reaches the nodes that it can, and says what to do about each 
   t.strictSame(await share(t, nodes), [
     'node c is not responding; copy DATA/admin-token from this node into its data directory',
     'node d was started by an older release; copy DATA/admin-token from this node into its data directory',
-    'node e uses ADMIN_TOKEN; restart it with the new token there',
+    'node e uses ADMIN_TOKEN; set it to the new token, and restart that node',
     "node f can't save the token (ENOSPC); copy DATA/admin-token from this node into its data directory",
   ])
   t.equal(b.readToken(), `${token}\n`)

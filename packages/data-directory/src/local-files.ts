@@ -26,7 +26,7 @@ export const localFiles = {
   lostEntries: { path: 'order-*/lost*', isSecret: false, isBackedUp: false },
   /** A cache of the products, computed from the log. */
   catalogSnapshot: { path: 'catalog-*/catalog.json', isSecret: false, isBackedUp: false },
-  /** On a cluster node: a hash of the product file that the catalog has last applied in full. */
+  /** On a cluster node: a hash of each row of the product file that the catalog has last applied. */
   appliedProducts: { path: 'catalog-*/applied-products', isSecret: false, isBackedUp: false },
 
   ownerToken: { path: 'admin-token', isSecret: true, isBackedUp: false },

@@ -10,8 +10,7 @@ const readinessTimeoutMs = 5000
 const hintIntervalMs = 2000
 
 const majorityHint =
-  'the shop opens once a majority of nodes are running; a new shop, or a node without data, needs all of them once\n' +
-  '  to move an existing shop here, give each node a copy of its data directory'
+  'the shop opens once a majority of nodes are running; a new shop, or a node without data, needs all of them once'
 
 /** Returns what it takes for the shop to open. */
 export async function fetchWaitingHint(cluster: Pick<Cluster, 'status'>): Promise<string> {

@@ -19,6 +19,8 @@ import { describeSeedChanges } from './seed-changes.ts'
 /** How long the banner waits for the frontend to load the shop's records. That usually takes milliseconds. */
 const summaryTimeoutMs = 30_000
 
+const moveHint = 'to move an existing shop here, give each node a copy of its data directory'
+
 type BannerOptions = Pick<
   ClusterSettings,
   'host' | 'isClassroom' | 'adminToken' | 'tlsCert' | 'products' | 'machine' | 'publicUrl'
@@ -30,15 +32,17 @@ type BannerOptions = Pick<
  */
 export async function printStartupBanner(cluster: Cluster, options: BannerOptions, signal: AbortSignal): Promise<void> {
   const { url, data: dataDirectory, standbyReason } = cluster
-  const waitingHint = options.machine !== '' && standbyReason !== null ? await fetchWaitingHint(cluster) : null
+  const isNode = options.machine !== ''
+  const waitingHint = isNode && standbyReason !== null ? await fetchWaitingHint(cluster) : null
   if (options.products?.length && standbyReason === null) {
-    for (const line of await describeSeedChanges(cluster, options.skippedProducts)) console.log(`  products: ${line}`)
+    const lines = await describeSeedChanges(cluster, options.skippedProducts, isNode)
+    for (const line of lines) console.log(`  products: ${line}`)
   }
 
   if (options.isClassroom) await printClassroomBanner(cluster, options)
   else if (standbyReason === null) await printShopBanner(cluster, options)
-  else if (options.machine === '') console.log(`standby ${url}\n  ${standbyReason}`)
-  else console.log(`waiting ${url}\n  ${standbyReason}\n  ${waitingHint}`)
+  else if (!isNode) console.log(`standby ${url}\n  ${standbyReason}`)
+  else console.log(`waiting ${url}\n  ${standbyReason}\n  ${waitingHint}\n  ${moveHint}`)
 
   const orderAccessWarning = await describeUnsharedOrderAccess(dataDirectory, standbyReason === null)
   if (orderAccessWarning !== null) console.log(`  note:  ${orderAccessWarning}`)

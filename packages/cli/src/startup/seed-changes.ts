@@ -5,7 +5,11 @@ import { socketPath } from '@bazaar/data-directory'
 import { createSkippedMatcher, formatTruncatedList, quoteValue, type SkippedProduct } from '@bazaar/products'
 
 /** Describes what the `--products` file changed at startup, with one line per kind of change. */
-export async function describeSeedChanges(cluster: Cluster, skipped: readonly SkippedProduct[]): Promise<string[]> {
+export async function describeSeedChanges(
+  cluster: Cluster,
+  skipped: readonly SkippedProduct[],
+  isNode: boolean,
+): Promise<string[]> {
   const changes = await fetchSeedChanges(cluster)
   if (changes === undefined) {
     const { processes } = await cluster.status()
@@ -19,7 +23,7 @@ export async function describeSeedChanges(cluster: Cluster, skipped: readonly Sk
     ['new', added.map(quoteValue)],
     ['new prices', repriced.map(({ name, from, to }) => `${quoteValue(name)} ${from} → ${to}`)],
     [
-      'manually changed prices kept',
+      isNode ? 'prices kept that were changed manually or by another node' : 'manually changed prices kept',
       overruled.map(({ name, price, listed }) => `${quoteValue(name)} ${price}, not ${listed}`),
     ],
     ['skipped, but still for sale', unlisted.filter(name => wasSkipped({ name })).map(quoteValue)],

@@ -86,7 +86,7 @@ export async function reportStart(dataDirectory: string, domain: string): Promis
   const logsHint = `view its logs with: ${describeService().logsCommand}`
 
   if (waitingReason === null) console.log(`the shop is running as bazaar.service; ${logsHint}`)
-  else console.log(`bazaar.service has started, but is waiting for the other nodes; ${logsHint}\n${waitingReason}`)
+  else console.log(`bazaar.service has started, but this node is still waiting; ${logsHint}\n${waitingReason}`)
 
   if (domain !== '') await reportCertificate(domain, waitingReason === null ? 'ready' : 'waiting')
 }

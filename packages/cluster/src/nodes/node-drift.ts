@@ -65,7 +65,9 @@ export async function shareAdminToken(dataDir: string, token: string): Promise<s
     if (response?.status === 200) return null
 
     const error = (response?.body as { error?: ControlError } | undefined)?.error
-    if (error?.reason === 'WRONG_STATE') return `node ${name} uses ADMIN_TOKEN; restart it with the new token there`
+    if (error?.reason === 'WRONG_STATE') {
+      return `node ${name} uses ADMIN_TOKEN; set it to the new token, and restart that node`
+    }
     if (name === status.machine) return null
     if (error?.reason === 'ROUTE_NOT_FOUND') return `node ${name} was started by an older release; ${copyAdvice}`
 
