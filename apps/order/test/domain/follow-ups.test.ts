@@ -67,11 +67,24 @@ t.test('leaders need no client to finish a command, even if each of them commits
 
 t.test("a command is finished after a restore, and after an older leader's unrelated entries", async t => {
   const { execute, failOver, readFigures } = await cutReturn()
-  await execute({ type: 'skip', key: 'a', number: 50 }, { type: 'stock', key: 'b', name: 'S', quantity: 1 }, capOrder)
-  t.strictSame(readFigures(), ['6/5/5', 0])
+  await execute({ type: 'skip', key: 'a', number: 50 }, capOrder)
+  t.strictSame(readFigures(), ['5/5/5', 0])
 
   await failOver()
-  t.strictSame(readFigures(), ['6/5/5', 30])
+  t.strictSame(readFigures(), ['5/5/5', 30])
+})
+
+t.test("a new leader doesn't restock an item that staff have put back under an older leader", async t => {
+  const { run, replace, cutNextBatch, failOver, readStock } = await sellShirts({ quantity: 2 })
+  const from = await replace({ quantity: 2 }, shipped, { back: [2] })
+  await replace({ name: 'S', from, sku: 'L' }, shipped)
+  cutNextBatch(1)
+  await run(createReturn(2))
+  await run({ type: 'stock', key: 'correction', name: 'L', quantity: 1 })
+  t.equal(readStock('L'), 5)
+
+  await failOver()
+  t.equal(readStock('L'), 5)
 })
 
 t.test('a new leader adds nothing if staff recorded the return under an older leader', async t => {
