@@ -132,7 +132,6 @@ t.test('names or prices under an empty heading get the advice to add the heading
   const forNames = 'row 1: the column with "Mug" has no header; add one, such as "title"'
   for (const [text, message] of [
     [',Price\nMug,9\nCup,8', forNames],
-    [',Price,Qty,Notes\nMug,9,1,new\nCup,8,2,old', forNames],
     ['Price,Qty\n9,1,Mug\n8,2,Cup', forNames],
     ['Name,\nMug,9.50\nCup,8', 'row 1: the column with "9.50" has no header; add one, such as "price"'],
     [',Thing,Price,\n1,Mug,9,new\n2,Cup,8,old', /^row 1: no title column found among "Thing"; /],
@@ -141,6 +140,23 @@ t.test('names or prices under an empty heading get the advice to add the heading
   ] as const) {
     await t.rejects(read(text), { message }, text)
   }
+})
+
+t.test('a column without a header is named after the proposal of one that has a header', async t => {
+  for (const [text, proposal, example] of [
+    [',Thing,Price\nKitchen,Mug,9\n,Cup,8\nBath,Towel,7', 'Thing=title', 'Kitchen'],
+    ['Name,,Ask\nMug,0.25,9.50\nCup,0.30,8.00', 'Ask=price', '0.25'],
+    [',Price,Qty,Notes\nMug,9,1,new\nCup,8,2,old', 'Notes=title', 'Mug'],
+  ] as const) {
+    const message = `--column "${proposal}"; if you mean the column with "${example}", give it a header`
+    await t.rejects(read(text), { message }, text)
+  }
+})
+
+t.test("counts under an empty heading aren't taken for prices", async t => {
+  await t.rejects(count('SKU,\nA,3.00\nB,4.00'), {
+    message: 'row 1: the column with "3.00" has no header; add one, such as "quantity"',
+  })
 })
 
 t.test('Counted wins over a remembered stock column, and nothing is subtracted from it', async t => {

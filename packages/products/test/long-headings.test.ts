@@ -116,7 +116,8 @@ t.test("a column that earlier releases left unused doesn't rename products, so a
 })
 
 t.test('if no heading speaks of stock, any column that may hold counts is proposed', async t => {
-  for (const heading of split('Number of pieces|Copies|在庫|Остаток|Boxes|Number of packs|Shelf count|Netherlands')) {
+  for (const heading of split(`Number of pieces|Copies|在庫|Остаток|Boxes|Number of packs|Shelf count|Netherlands
+    |Copies per store|Pezzi per negozio|Showcase|Copies (Leeds)|Leeds (pcs)|Packages|Packungen`)) {
     const { stockHint } = await read(`Name;Price;Pack qty;Pcs/box;Stock number;${heading}\nMug;9;6;6;1041;7`)
     t.equal(stockHint?.split(';')[0], `the stock may be in "${heading}"`, heading)
   }
@@ -128,7 +129,9 @@ t.test('if no heading speaks of stock, any column that may hold counts is propos
 t.test("in a file with prices, a number that describes one item isn't proposed", async t => {
   for (const heading of split(`Pack size|UOM_Count|Thread count|Pages|Shelf|Rating|Pack qty|Qty per case|Units per box
     |Anzahl Seiten|Füllmenge|Verpackungsmenge|Quantité par lot|Cantidad por caja|Quantità per confezione
-    |Quantidade por embalagem|Aantal per doos`)) {
+    |Quantidade por embalagem|Aantal per doos|Pack size (pcs)|Case size (each)|Package size|Packaging unit|Pack contents
+    |Gebindegröße|Stück pro Packung|Inhalt (ml)|Pcs/ctn|Box size [pcs]|Units per pallet|Pieces per bag|Pcs (per box)
+    |Units per case UK`)) {
     t.equal((await read(`Name;Price;${heading}\nMug;9;6`)).stockHint, null, heading)
   }
 

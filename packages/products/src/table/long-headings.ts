@@ -184,21 +184,25 @@ export function speaksOfStock(heading: string): boolean {
   return likelyPatterns.quantity.test(letters.replaceAll('count', '')) && !contentsPattern.test(letters)
 }
 
+const container = anyOf(`${contentsPattern.source}(?<!showcase) packag(?:e|ing) packung verpakking confezione contents?
+  ctn pkg pk bag pallet crate tray`)
+
 /**
  * A pack's size, or another figure of one item. A container must be in the singular, because `Units per box` is a size,
  * but `Boxes` may be the stock. Likewise, `Shelf` is a place, but `Shelf count` isn't.
  */
 const itemFigurePattern = new RegExp(
-  anyOf(`${contentsPattern.source}(?:size|of)?$ packungs colisage ^ve$ (?:thread|page|review)count (?<!ope)rating
-    ^(?:shelf|bin|aisle|regal|location)(?:no|nr|number)?$`),
+  anyOf(`${container}(?:size|of|unit|gro(?:ß|ss)e)?$ per(?:${container}|roll|piece|bottle|inner|outer) packungs colisage
+    ^ve$ (?:thread|page|review)count (?<!ope)rating ^(?:shelf|bin|aisle|regal|location)(?:no|nr|number)?$`),
 )
 
 /** Whether a heading that doesn't speak of stock could still mean it, such as `Copies` or a word in another language. */
 function couldBeStock(heading: string): boolean {
   const letters = toLetters(heading)
   const isPackQuantity = contentsPattern.test(letters) && likelyPatterns.quantity.test(letters)
-  const isPerPack = /\sper\s\p{L}/iu.test(heading)
-  return !(isPackQuantity || isPerPack || itemFigurePattern.test(letters) || aboutStockPattern.test(letters))
+  const withoutUnit = toLetters(heading.replace(/[([][^([]*$/, ''))
+  const isItemFigure = itemFigurePattern.test(letters) || itemFigurePattern.test(withoutUnit)
+  return !(isPackQuantity || isItemFigure || aboutStockPattern.test(letters))
 }
 
 /** Lists the unused columns that may hold the stock of a table in which none was recognized. */

@@ -59,9 +59,10 @@ export function describeMissingColumn(
 export function describeMissingHeader(
   headers: readonly string[],
   dataRows: readonly string[][],
-  { columns }: HeaderMapping,
-  row: number,
+  mapping: HeaderMapping,
+  { row, allowStockCount }: { row: number; allowStockCount: boolean },
 ): string | null {
+  const { columns } = mapping
   const used = new Set(Object.values(columns).flat())
   if (used.size === 0) return null
 
@@ -73,10 +74,17 @@ export function describeMissingHeader(
     if (!fits || used.has(column)) continue
     if (headers[column]) return null
 
+    const example = quoteValue(values[0])
+    if (getUnusedHeadings(headers, mapping).length > 0) {
+      const advice = describeMissingColumn(headers, dataRows, mapping, { row, allowStockCount })
+      return phrase('{advice}; if you mean the column with {example}, give it a header', { advice, example })
+    }
+
+    const holdsCounts = allowStockCount && field === 'price' && values.filter(isAmount).every(isCount)
     return phrase('row {row}: the column with {example} has no header; add one, such as "{field}"', {
       row,
-      example: quoteValue(values[0]),
-      field: fieldLabels[field],
+      example,
+      field: fieldLabels[holdsCounts ? 'quantity' : field],
     })
   }
 
@@ -109,7 +117,6 @@ export function holdsMoney(heading: string, headers: readonly string[], dataRows
 export function couldBeCounts(heading: string, headers: readonly string[], dataRows: readonly string[][]): boolean {
   if (!holdsMoney(heading, headers, dataRows)) return true
 
-  const isCount = (text: string) => !/[\p{Sc}\p{L}]/u.test(text) && !Number.isNaN(parseWholeNumber(text))
   return !isMoneyHeading(heading) && getValues(heading, headers, dataRows).filter(isAmount).every(isCount)
 }
 
@@ -133,6 +140,8 @@ function getColumnValues(column: number, dataRows: readonly string[][]): string[
 }
 
 const looksLikeMoney = (text: string): boolean => /\p{Sc}|[.,]\d\d?\b/u.test(text)
+
+const isCount = (text: string): boolean => !/[\p{Sc}\p{L}]/u.test(text) && !Number.isNaN(parseWholeNumber(text))
 
 const isAmount = (text: string): boolean => parseAmount(splitPriceCell(text).amount, null) !== null
 

@@ -178,12 +178,11 @@ function searchSheets(
         // be the sheet's caption, so it ranks last.
         const hasSeveral = fileColumns.length >= 2
         const score = hasSeveral ? 1000 * Object.values(columns).flat().length + fileColumns.length : 1
-        const missingHeader = describeMissingHeader(cells, dataRows, mapping, index + 1)
+        const context = { row: index + 1, allowStockCount: isStockCount }
+        const missingHeader = describeMissingHeader(cells, dataRows, mapping, context)
         const looksLikeHeader = (hasSeveral || missingHeader !== null) && !cells.some(cell => parseAmount(cell, null))
         if (looksLikeHeader && score > closest.score) {
-          const message =
-            missingHeader ??
-            describeMissingColumn(cells, dataRows, mapping, { row: index + 1, allowStockCount: isStockCount })
+          const message = missingHeader ?? describeMissingColumn(cells, dataRows, mapping, context)
           closest = { score, error: new MissingColumnError(message, fileColumns) }
         }
       }
