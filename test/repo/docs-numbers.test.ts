@@ -59,13 +59,15 @@ const documentedNumbers: [topic: RegExp, unit: RegExp, readValue: () => number][
   [/leader writes nothing/, /seconds/, () => readOrderConstant('leaderLeaseMs') / 1000],
 ]
 
+const ruleStep = 'step 4 in apps/order/src/domain/commands/order-changes.ts'
+
 t.test('each time limit in an order rule is documented', async t => {
   const source = globSync('apps/order/src/domain/commands/*.ts', { cwd: repoRoot }).map(readRepoFile).join('\n')
   const durations = source.match(/(?<=const )\w+(Days|Hours|Minutes|Seconds|Ms)(?= = \d[\d_ *]*$)/gm) ?? []
   const limits = durations.filter(name => !/^(one)?(day|hour|minute|second)(In)?(Seconds|Ms)$/i.test(name))
   const missing = limits.filter(name => !documentedNumbers.some(([, , read]) => String(read).includes(name)))
 
-  t.strictSame(missing, [], 'state the limit in docs/developers/orders-and-refunds.md, and add it to documentedNumbers')
+  t.strictSame(missing, [], `each limit has a sentence in the docs and a row in documentedNumbers: see ${ruleStep}`)
 })
 
 const sentences = docPaths.flatMap(document => extractSentences(document).map(sentence => ({ document, sentence })))
@@ -76,7 +78,8 @@ for (const [topic, unit, readValue] of documentedNumbers) {
     const value = readValue()
     const numberPattern = new RegExp(`\\d[\\d,.]*(?= ?(?:${unit.source}))`, 'g')
     const mentions = sentences.filter(({ sentence }) => topic.test(sentence) && sentence.match(numberPattern) !== null)
-    t.not(mentions.length, 0, `a sentence states ${value}; if it was reworded or removed, update or remove this row`)
+    const advice = `write one (for an order rule, see ${ruleStep}), or update this row if the sentence was reworded`
+    t.not(mentions.length, 0, `a sentence in the docs states ${value}; if none does, ${advice}`)
 
     for (const { document, sentence } of mentions) {
       const numbers = sentence.match(numberPattern)?.map(parseNumber)

@@ -114,10 +114,14 @@ export class CheckedClient {
   }
 }
 
+const ruleAdvice =
+  'A rule must be the same in the shop (step 1 in apps/order/src/domain/commands/order-changes.ts) ' +
+  'and in test/support/order-model/rules/ (step 3).'
+
 function checkRejection({ model, rejections }: Plan, { status, text, error }: ShopResponse): void {
   if (!rejections.includes(error?.reason)) {
     const problem = `The model expects ${rejections.join(' or ') || 'success'}, but the shop responded with ${text}`
-    throw new Error(`${problem}. If you changed a rule, make the same change in test/support/order-model/rules/.`)
+    throw new Error(`${problem}. ${ruleAdvice}`)
   }
 
   assertSame(`the status of ${error.reason}`, status, errorStatuses[error.reason])

@@ -25,7 +25,7 @@ t.test(`no rule refuses to remove an item that hasn't shipped: ${seeStep(1)}`, a
   t.hasStrict(await change(2, returnOfM), returnOfM)
 })
 
-t.test(`no rule refuses a follow-up: ${seeStep(2)}`, async t => {
+t.test(`no rule refuses a follow-up: ${seeStep(2)}, or step 1 if the rule runs inside changeOrder`, async t => {
   for (const wasReturned of [undefined, true] as const) {
     const { change, replace, cutNextBatch, failOver, readFigures, wallTime, listeners } = await sellShirts()
     listeners.onError = message => t.fail(message)
@@ -42,7 +42,7 @@ t.test(`no rule refuses a follow-up: ${seeStep(2)}`, async t => {
   }
 })
 
-t.test(`no rule refuses a refund or a cancellation that Stripe reports: ${seeStep(3)}`, async t => {
+t.test(`no rule refuses a refund or a cancellation that Stripe reports: ${seeStep(1)}`, async t => {
   for (const change of [undefined, { state: 'cancelled' }] as const) {
     const sale = await sellShirts()
     const payment = { sessionId: 'cs_1', status: 'paid', isTest: false, amount: 30 } as const
