@@ -455,6 +455,19 @@ t.test('an unshipped replacement is restocked unless the seller unchecks that', 
   }
 })
 
+t.test('restocking stays unchecked when a shipped item is picked after the unshipped replacement', async t => {
+  const { number, replace, readFigures } = await sell(2)
+  await replace({}, oldIsBack)
+  await store.waitForOrder(number, 'to be confirmed', ({ payment }) => payment?.emailStatus === 'sent')
+  await visit(`orders/${number}/return`)
+
+  await dialog.getByRole('button', { name: /^Increase quantity of .*\bL\b/ }).click()
+  await dialog.getByLabel('Put items back in stock').uncheck()
+  await dialog.getByRole('button', { name: /^Increase quantity of .*\bM\b/ }).click()
+  await submit(page)
+  t.equal((await readFigures()).stock, '5/4/4')
+})
+
 t.test(
   'an open order shows a hold, and asks about the replacement, once an integration cancels the original',
   async t => {

@@ -200,3 +200,13 @@ t.test("a cancellation doesn't deny that a replacement's item was restocked", as
     t.strictSame(tell(original, { change: { state: 'cancelled' }, restocked: 0 }), [text])
   }
 })
+
+t.test("a cancellation doesn't claim that a replacement's item was restocked", async t => {
+  t.teardown(() => (cachedOrders.value = new Map()))
+  const lines = [{ name: 'CUP', price: 0, quantity: 1, returned: 1 }]
+  const replaces = { order: 7, items: [{ from: 7, sku: 'MUG', back: 1 }] }
+  cachedOrders.value = new Map([[8, createOrder({ number: 8, packed: false, lines, replaces })]])
+
+  const original = { state: 'cancelled', packed: true, lines: [{ ...threeMugs, returned: 1 }] }
+  t.strictSame(tell(original, { change: { state: 'cancelled' } }), ['Canceled'])
+})

@@ -1,18 +1,15 @@
 import type { OrderWithBuyer } from '@bazaar/contract'
-import { formatUnits } from '@bazaar/contract/rules/item-states'
-import { listAwaitedUnits } from '@bazaar/contract/rules/sent-items'
 import { useEffect, useLayoutEffect } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
 import { useAction } from '../../shared/ui/hooks.ts'
 import { formatCurrency } from '../state/format.ts'
-import { getProductTitle } from '../state/product-state.ts'
 import { buildHref, replaceRoute, route } from '../state/router.ts'
 import { Button, ButtonLink } from '../ui/button.tsx'
 import { ErrorAlert } from '../ui/form.tsx'
 import { Badge, EmptyState, PageHeader } from '../ui/layout.tsx'
 import { handleRowClick, SplitView } from '../ui/split-view.tsx'
 import { describeUnknownCustomer, ReplacementBadge, StatusBadge, TestBadge } from './components/order-labels.tsx'
-import { getExchangedStates } from './model/item-states.ts'
+import { describeAwaitedItems, getExchangedStates } from './model/item-states.ts'
 import { cachedOrders, listedOrderNumbers } from './model/order-cache.ts'
 import { exportOrders } from './model/order-export.ts'
 import { getCustomerName, summarizeLines } from './model/order-helpers.ts'
@@ -27,7 +24,7 @@ import {
   subscribeToOrderList,
   updateOrderQuery,
 } from './model/order-list.ts'
-import { isOrderTab } from './model/order-query.ts'
+import { isOrderTab, showsAwaitingReturn } from './model/order-query.ts'
 import { isPartlyRefunded } from './model/order-status.ts'
 import { formatOrderTime } from './model/order-times.ts'
 import { OrderFilters, OrderTabs } from './order-filters.tsx'
@@ -133,14 +130,11 @@ function OrderRow({ order, isOpen }: { order: OrderWithBuyer; isOpen: boolean })
 
 /** Under Awaiting return, a replacement's row names the old items instead of those that it sent. */
 function ItemsCell({ order }: { order: OrderWithBuyer }) {
-  const { tab, text } = orderQuery.value
-  const awaited = tab === 'awaiting-return' && text === '' ? listAwaitedUnits(order) : []
-  if (awaited.length === 0)
-    return <span class="what clip quiet">{summarizeLines(order, getExchangedStates(order))}</span>
+  const awaited = showsAwaitingReturn(orderQuery.value) ? describeAwaitedItems(order) : null
+  if (awaited === null) return <span class="what clip quiet">{summarizeLines(order, getExchangedStates(order))}</span>
 
   // This text wraps, because clipping a long title would cut off its size.
-  const items = formatUnits(awaited.map(units => ({ ...units, title: getProductTitle(units.name) })))
-  return <span class="what quiet">{t('Not back yet: {items}', { items })}</span>
+  return <span class="what quiet">{awaited}</span>
 }
 
 function EmptyList() {

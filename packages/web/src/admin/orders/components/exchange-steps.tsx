@@ -59,7 +59,7 @@ export function ExchangeSteps({ order, items, controls }: Props) {
 
 type WriteOffDialogProps = WriteOff & { controls: OrderControls; onClose: () => void }
 
-/** `item` dates from when the dialog opened. If someone else records that unit first, no other one is written off. */
+/** `item` is a snapshot, so confirming after someone else recorded that unit doesn't write off a second one. */
 function WriteOffDialog({ item, product, controls, onClose }: WriteOffDialogProps) {
   const confirm = () => {
     onClose()

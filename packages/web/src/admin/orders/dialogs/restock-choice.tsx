@@ -49,7 +49,11 @@ export function useRestockChoice(
     setChosenForUnsent(picked.some(isUnsent) ? restockUnsent : null)
     setChosen(!restock)
   }
-  const toggleUnsent = () => setChosenForUnsent(!restockUnsent)
+  const toggleUnsent = () => {
+    // If the only checkbox is unchecked, that also applies to items that are picked later.
+    if (areAllUnsent(picked)) setChosen(restockUnsent ? false : null)
+    setChosenForUnsent(!restockUnsent)
+  }
   const { rows } = replacements
   return { rows, picked, restock, restockUnsent, toggle, toggleUnsent, isChecking, warning, uncounted }
 }

@@ -1,24 +1,35 @@
 /** Where an order's items are, as far as the cached replacements tell. An open order has loaded all of its own. */
 import type { OrderDetails } from '@bazaar/contract'
-import { type ItemState, listItemStates, listUnits } from '@bazaar/contract/rules/item-states'
-import type { SentItem } from '@bazaar/contract/rules/sent-items'
+import { formatUnits, type ItemState, listItemStates, listUnits } from '@bazaar/contract/rules/item-states'
+import { listAwaitedUnits, type SentItem } from '@bazaar/contract/rules/sent-items'
 import { computed } from '@preact/signals'
 import { t } from '../../../shared/i18n.ts'
+import { getProductTitle } from '../../state/product-state.ts'
 import { cachedOrders } from './order-cache.ts'
 
-const replacementsByOriginal = computed(() => {
-  const replacements = [...cachedOrders.value.values()].filter(({ replaces }) => replaces)
+type ReplacementsByOriginal = ReadonlyMap<number | undefined, readonly OrderDetails[]>
+
+export function groupReplacements(orders: ReadonlyMap<number, OrderDetails>): ReplacementsByOriginal {
+  const replacements = [...orders.values()].filter(({ replaces }) => replaces)
   return Map.groupBy(
     replacements.sort((a, b) => a.number - b.number),
     ({ replaces }) => replaces?.order,
   )
-})
+}
+
+const cachedReplacements = computed(() => groupReplacements(cachedOrders.value))
 
 /** The order's own lines, each followed by what has replaced it. Null if nothing has. */
-export function getExchangedStates(order: OrderDetails): ItemState[] | null {
-  const replacements = replacementsByOriginal.value.get(order.replaces?.order ?? order.number)
+export function getExchangedStates(order: OrderDetails, known = cachedReplacements.value): ItemState[] | null {
+  const replacements = known.get(order.replaces?.order ?? order.number)
   const states = replacements && listItemStates(order, replacements)
   return states && states.length > order.lines.length ? states : null
+}
+
+/** Names the old items that a replacement awaits. Null if there are none. */
+export function describeAwaitedItems(order: OrderDetails): string | null {
+  const items = formatUnits(listAwaitedUnits(order).map(units => ({ ...units, title: getProductTitle(units.name) })))
+  return items === '' ? null : t('Not back yet: {items}', { items })
 }
 
 /** An order also counts a return if it takes back a replacement, although the old item may be away or written off. */

@@ -4,10 +4,10 @@ import { hasItemsToShip, isAwaitingPickup } from '@bazaar/contract/rules/order-s
 import { getReplacedNumber } from '@bazaar/contract/rules/replacements'
 import { isAwaitingReturn } from '@bazaar/contract/rules/sent-items'
 import { computed, type ReadonlySignal, signal } from '@preact/signals'
-import { apiGet, apiGetAll, requestWithRetry, startPolling } from '../../../shared/api.ts'
+import { apiGet, apiGetAll, catchApiError, requestWithRetry, startPolling } from '../../../shared/api.ts'
 import { subscribeToEvents } from '../../../shared/event-stream.ts'
 import { buildHref, replaceRoute, route } from '../../state/router.ts'
-import { getVersionNumber, isAdminOrder } from './order-helpers.ts'
+import { countUnreturnedUnits, getVersionNumber, isAdminOrder } from './order-helpers.ts'
 import { fetchOrders } from './order-lookup.ts'
 import { getOutstandingRefund } from './refund-plan.ts'
 
@@ -54,8 +54,11 @@ export const ordersAwaitingRefund = selectOrders(needsRefund)
 /** The cached replacements with an old item that is neither back nor written off. */
 export const ordersAwaitingReturn = selectOrders(isAwaitingReturn)
 
+/** From this number up, every replacement that awaits a return is cached. Null until the newest ones load. */
+export const awaitingReturnCursor = signal<number | null>(null)
+
 /** Whether the shop may have older replacements that `ordersAwaitingReturn` lacks. */
-export const hasMoreAwaitingReturn = signal(false)
+export const hasMoreAwaitingReturn = computed(() => (awaitingReturnCursor.value ?? 0) > 0)
 
 /** Once some of the loaded replacements are resolved, older ones have to take their place. */
 export const needsMoreAwaitingReturn = (): boolean =>
@@ -109,8 +112,33 @@ export const loadOrdersAwaitingRefund = (): Promise<void> => loadList('owed=true
 export async function loadOrdersAwaitingReturn(): Promise<void> {
   const path = `/orders?awaitingReturn=true&before=${Number.MAX_SAFE_INTEGER}&limit=${maxAwaitedReturns}` as const
   const { data, next } = await requestWithRetry('GET', path, { retryTimeoutMs: 0 })
-  hasMoreAwaitingReturn.value = next !== null
+  awaitingReturnCursor.value = next ?? 0
   await refreshList(ordersAwaitingReturn, data)
+}
+
+/** If a shipped order has nothing left, only its replacements tell which item was taken back. */
+const isTakenBack = (order: OrderWithBuyer): boolean =>
+  order.packed === true && (order.state === 'cancelled' || countUnreturnedUnits(order) === 0)
+
+/** A replacement has a higher number than the order that it replaces. */
+export const mayLackReplacements = (order: OrderWithBuyer): boolean =>
+  isTakenBack(order) && order.number < (awaitingReturnCursor.peek() ?? 0)
+
+/** Loads older replacements that await a return, as far back as is needed to name these orders' items. */
+export async function loadAwaitingReturnFor(orders: readonly OrderWithBuyer[]): Promise<void> {
+  if (awaitingReturnCursor.peek() === null && orders.some(isTakenBack)) {
+    const error = await catchApiError(loadOrdersAwaitingReturn)
+
+    // A leader or a frontend before version 1.10 doesn't have this list.
+    if (error !== null && error.reason !== 'UPGRADING' && error.reason !== 'INVALID') throw error
+  }
+
+  while (orders.some(mayLackReplacements)) {
+    const before = awaitingReturnCursor.peek()
+    const { data, next } = await apiGet(`/orders?awaitingReturn=true&before=${before}&limit=${maxOrdersPerPage}`)
+    cacheFetchedOrders(data)
+    awaitingReturnCursor.value = next ?? 0
+  }
 }
 
 type OrderList = ReadonlySignal<readonly OrderWithBuyer[]>

@@ -7,13 +7,15 @@ import { t } from '../../../shared/i18n.ts'
 import { decimalSeparator, formatTimeOfDay, toShopDate } from '../../state/format.ts'
 import { today } from '../../state/time-zone.ts'
 import { downloadCsv } from '../../ui/download.ts'
+import { describeAwaitedItems, getExchangedStates, groupReplacements } from './item-states.ts'
+import { cachedOrders, loadAwaitingReturnFor } from './order-cache.ts'
 import { getCustomerNumber, summarizeLines } from './order-helpers.ts'
-import { fetchOrderPage, newestCursor, type OrderListFilter } from './order-query.ts'
+import { fetchOrderPage, newestCursor, type OrderListFilter, showsAwaitingReturn } from './order-query.ts'
 import { getOrderStatus } from './order-status.ts'
 
 type Column = readonly [heading: string, getValue: (order: OrderWithBuyer) => string | number | null | undefined]
 
-const columns: readonly Column[] = [
+const listColumns = (describeItems: (order: OrderWithBuyer) => string): readonly Column[] => [
   [t('Order'), ({ number }) => number],
   [t('Date'), ({ createdAt }) => toShopDate(createdAt)],
   [t('Time'), ({ createdAt }) => formatTimeOfDay(createdAt)],
@@ -27,7 +29,7 @@ const columns: readonly Column[] = [
   [t('City'), ({ buyer }) => buyer?.address?.city],
   [t('State or province'), ({ buyer }) => buyer?.address?.state],
   [t('Country'), ({ buyer }) => buyer?.address?.country],
-  [t('Items'), order => summarizeLines(order)],
+  [t('Items'), describeItems],
   [t('Total'), ({ type, total }) => (type === 'sell' ? -total : total)],
   [t('Refunded'), ({ refunded = 0 }) => refunded],
   [t('Currency'), ({ currency }) => currency],
@@ -65,6 +67,13 @@ export async function exportOrders(query: OrderListFilter): Promise<void> {
   }
 
   const orders = [...ordersByNumber.values()]
+  await loadAwaitingReturnFor(orders)
+  const replacements = groupReplacements(new Map([...cachedOrders.peek(), ...ordersByNumber]))
+  const columns = listColumns(order => {
+    const awaited = showsAwaitingReturn(query) ? describeAwaitedItems(order) : null
+    return awaited ?? summarizeLines(order, getExchangedStates(order, replacements))
+  })
+
   const isUsed = ([, getValue]: Column) => orders.some(getValue)
   const usedColumns = [...columns, ...optionalColumns.filter(isUsed), taxColumn, ...saleTimeColumns.filter(isUsed)]
   if (isUsed(replacesColumn)) usedColumns.push(replacesColumn)

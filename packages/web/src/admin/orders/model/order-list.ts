@@ -5,14 +5,23 @@ import { maxOrdersPerPage } from '@bazaar/contract/api/limits'
 import { signal } from '@preact/signals'
 import { type ApiRequestError, catchApiError, delay, startPolling } from '../../../shared/api.ts'
 import {
+  awaitingReturnCursor,
   cachedOrders,
   cacheFetchedOrders,
   listedOrderNumbers,
+  loadAwaitingReturnFor,
   loadOrdersAwaitingRefund,
   loadOrdersByNumber,
+  mayLackReplacements,
   subscribeToOrders,
 } from './order-cache.ts'
-import { createQueryMatcher, fetchOrderPage, newestCursor, type OrderListFilter } from './order-query.ts'
+import {
+  createQueryMatcher,
+  fetchOrderPage,
+  newestCursor,
+  type OrderListFilter,
+  showsAwaitingReturn,
+} from './order-query.ts'
 import { loadOrderCounts } from './parcel-contents.ts'
 
 const pageSize = 50
@@ -83,7 +92,9 @@ export async function updateOrderQuery(change: Partial<OrderListFilter>, isTypin
   isLoadingOrders.value = true
   nextOrderCursor.value = null
 
-  const cachedMatches = [...cachedOrders.peek().values()].filter(createQueryMatcher(query))
+  const cachedMatches = [...cachedOrders.peek().values()]
+    .filter(createQueryMatcher(query))
+    .filter(order => !mayLackReplacements(order))
   listedOrderNumbers.value = toNumbersNewestFirst(cachedMatches).slice(0, pageSize)
 
   if (isTyping) await delay(searchDebounceMs)
@@ -101,6 +112,7 @@ export async function loadOrders(before = newestCursor): Promise<void> {
       if (page.data.length > 0 || page.next === null) break
       page = await fetchOrderPage(query, page.next, maxOrdersPerPage)
     }
+    if (isCurrent()) await loadAwaitingReturnFor(page.data)
     if (!isCurrent()) return
 
     cacheFetchedOrders(page.data)
@@ -108,6 +120,9 @@ export async function loadOrders(before = newestCursor): Promise<void> {
     listedOrderNumbers.value = [...new Set([...alreadyListed, ...toNumbersNewestFirst(page.data)])]
     nextOrderCursor.value = page.next
     if (before === newestCursor) newOrderNumbers.value = new Set()
+
+    const isWholeTab = page.next === null && query.period === 'any' && query.channel === 'all'
+    if (isWholeTab && showsAwaitingReturn(query)) awaitingReturnCursor.value = 0
   })
 
   if (!isCurrent()) return

@@ -60,6 +60,8 @@ export interface OrderListFilter {
   readonly showsAbandoned: boolean
 }
 
+export const showsAwaitingReturn = ({ tab, text }: OrderListFilter): boolean => tab === 'awaiting-return' && text === ''
+
 function getDateRange({ text, period }: OrderListFilter): readonly [from: string, to: string] | null {
   const { date } = parseOrderSearch(text)
   if (date !== null) return [date, date]

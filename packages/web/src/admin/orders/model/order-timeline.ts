@@ -150,7 +150,7 @@ function describeStateChange(
 
   if (state === 'cancelled') {
     if (isOnlineOrder(order) && !isPaid) return t('Checkout closed without a payment')
-    if (restocked === undefined) return t('Canceled and restocked')
+    if (restocked === undefined) return hasEndedReplacement(order) ? t('Canceled') : t('Canceled and restocked')
     return restocked === 0 ? describeUnrestockedCancellation(order) : t('Canceled')
   }
 
@@ -159,10 +159,12 @@ function describeStateChange(
   return t('Reserved for another {time}', { time: formatDuration(hold) })
 }
 
-/** A replacement's items are restocked on the replacement, so the original's cancellation can't speak for them. */
+const hasEndedReplacement = (order: OrderDetails): boolean =>
+  (getExchangedStates(order) ?? []).some(({ item }) => item.old && item.takenBack > 0)
+
+/** The original's `restocked` leaves out items that were restocked on a replacement. */
 function describeUnrestockedCancellation(order: OrderDetails): string {
-  const hasEndedReplacement = getExchangedStates(order)?.some(({ item }) => item.old && item.takenBack > 0)
-  if (!hasEndedReplacement) return t('Canceled without restocking')
+  if (!hasEndedReplacement(order)) return t('Canceled without restocking')
   return countUnreturnedUnits(order) > 0 ? t('Canceled without restocking the remaining items') : t('Canceled')
 }
 

@@ -101,7 +101,7 @@ const deliveryChoices = [
   ['none', t('Needs no shipping'), t('For tickets and services.')],
 ] as const
 
-/** Goes by the stock figures, because staff who edit products may not be allowed to read orders. */
+/** Uses stock counts, because staff who edit products may not be allowed to read orders. */
 const hasUnitsToPack = ({ delivery, variants }: Listing): boolean =>
   delivery !== 'none' && variants.some(({ name }) => getCommittedUnits(findKnownSku(name)?.product) > 0)
 

@@ -1,0 +1,87 @@
+import './fixtures/browser-globals.ts'
+import t, { type Test } from 'tap'
+import { getExchangedStates } from '../src/admin/orders/model/item-states.ts'
+import { cachedOrders, hasMoreAwaitingReturn, loadOrdersAwaitingReturn } from '../src/admin/orders/model/order-cache.ts'
+import { exportOrders } from '../src/admin/orders/model/order-export.ts'
+import { summarizeLines } from '../src/admin/orders/model/order-helpers.ts'
+import { loadOrders, nextOrderCursor, updateOrderQuery } from '../src/admin/orders/model/order-list.ts'
+import { openAdmin } from './fixtures/admin.ts'
+import { allOrders, createOrder, lastPage, threeMugs } from './fixtures/orders.ts'
+
+openAdmin()
+Object.assign(document, { createElement: () => ({ click() {} }) })
+
+function createReplacement(number: number, from: number, returned: number, back = 0) {
+  const lines = [{ name: 'CUP', title: 'Cup', price: 0, quantity: 1, returned }]
+  return createOrder({ number, packed: true, lines, replaces: { order: from, items: [{ from, sku: 'MUG', back }] } })
+}
+
+const original = createOrder({ packed: true, lines: [{ ...threeMugs, quantity: 1, returned: 1 }] })
+const newer = Array.from({ length: 60 }, (_, index) => createReplacement(200 - index, 100 - index, 0))
+
+/** Loads the newest 50 of the `awaiting` replacements. The result counts the requests for that list. */
+async function openShop(listed: object[], awaiting = [...newer, createReplacement(8, 7, 1)]) {
+  const shop = { loads: 0 }
+  globalThis.fetch = async url => {
+    const { searchParams } = new URL(String(url), location.href)
+    if (!searchParams.has('awaitingReturn')) return Response.json(lastPage(...listed))
+
+    shop.loads++
+    const older = awaiting.filter(({ number }) => number < Number(searchParams.get('before')))
+    const data = older.slice(0, Number(searchParams.get('limit')))
+    return Response.json({ data, next: data.length < older.length ? data.at(-1).number : null })
+  }
+
+  cachedOrders.value = new Map()
+  await loadOrdersAwaitingReturn()
+  return shop
+}
+
+async function exportLastItems(t: Test, tab: 'all' | 'awaiting-return'): Promise<string> {
+  const downloads = t.capture(URL, 'createObjectURL')
+  await exportOrders({ ...allOrders, tab })
+
+  const csv = await downloads()[0].args[0].text()
+  const rows = csv
+    .trim()
+    .split('\r\n')
+    .map(line => line.split(','))
+  return rows.at(-1)[rows[0].indexOf('Items')]
+}
+
+t.test('a row names the item that came back, even if its replacement is older than the newest 50', async t => {
+  const shop = await openShop([original])
+  await updateOrderQuery(allOrders)
+  t.equal(summarizeLines(original, getExchangedStates(original)), 'Taken back: Cup')
+
+  await updateOrderQuery(allOrders)
+  t.equal(shop.loads, 2, 'the older ones load once')
+})
+
+t.test('newer orders, and those with items left, load no older replacements', async t => {
+  const shop = await openShop([{ ...original, number: 300 }, createOrder({ packed: true })])
+  await updateOrderQuery(allOrders)
+  t.equal(shop.loads, 1)
+})
+
+t.test('the count is exact once the whole tab is listed', async t => {
+  await openShop([], newer)
+  await updateOrderQuery({ ...allOrders, tab: 'awaiting-return' })
+  t.equal(hasMoreAwaitingReturn.value, true)
+
+  await loadOrders(nextOrderCursor.value)
+  t.equal(hasMoreAwaitingReturn.value, false)
+})
+
+t.test('the export names the item that came back', async t => {
+  await openShop([original])
+  t.equal(await exportLastItems(t, 'all'), 'Taken back: Cup', 'from an older replacement')
+
+  await openShop([createReplacement(8, 7, 1, 1), original], [])
+  t.equal(await exportLastItems(t, 'all'), 'Taken back: Cup', 'from an exported replacement')
+})
+
+t.test('the export of Awaiting return names the old item', async t => {
+  await openShop([], newer)
+  t.equal(await exportLastItems(t, 'awaiting-return'), 'Not back yet: 1 × Mug')
+})
