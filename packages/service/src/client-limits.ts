@@ -90,6 +90,13 @@ function countQueued(requests: readonly PendingRequest[]): number {
   return Math.max(0, requests.length - 1)
 }
 
+const customStallTimeoutsMs = new WeakMap<ServerResponse, number>()
+
+/** Replaces `stallTimeoutMs` for one response. Call it before sending, and only for a trusted client. */
+export function setStallTimeout(response: ServerResponse, timeoutMs: number): void {
+  customStallTimeoutsMs.set(response, timeoutMs)
+}
+
 /** A response that closes its connection if the client stops reading it. */
 export class StallGuardedResponse<Request extends IncomingMessage = IncomingMessage> extends TimedResponse<Request> {
   // biome-ignore lint/suspicious/noExplicitAny: Node's method has three signatures
@@ -100,7 +107,7 @@ export class StallGuardedResponse<Request extends IncomingMessage = IncomingMess
 
     const previousTimeoutMs = socket.timeout ?? 0
     // An idle timeout: it restarts whenever the client reads something.
-    socket.setTimeout(stallTimeoutMs)
+    socket.setTimeout(customStallTimeoutsMs.get(this) ?? stallTimeoutMs)
 
     // Node sets its keep-alive timeout in its own 'finish' listener, so the old timeout must be restored before that.
     return this.prependOnceListener('finish', () => socket.setTimeout(previousTimeoutMs))

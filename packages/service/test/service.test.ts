@@ -11,6 +11,7 @@ import {
   readConfig,
   registerHealthRoute,
   registerMetricsRoute,
+  setStallTimeout,
 } from '@bazaar/service'
 import type { InjectOptions } from 'fastify'
 import t from 'tap'
@@ -53,6 +54,21 @@ const orderRequest = (payload: object | string): InjectOptions => ({
   url: '/orders',
   headers: jsonHeaders,
   payload,
+})
+
+t.test('a longer stall timeout applies only to its own response', async t => {
+  const app = buildService({ name: 'shop' })
+  const timeoutsMs: unknown[] = []
+  app.get('/:client', (request, reply) => {
+    if (request.url === '/staff') setStallTimeout(reply.raw, 30_000)
+    reply.hijack().raw.end(Buffer.alloc(32 * 1024 * 1024))
+    timeoutsMs.push(request.socket.timeout)
+  })
+  const url = await app.listen({ host: '127.0.0.1', port: 0 })
+  t.teardown(() => app.close())
+
+  for (const client of ['staff', 'guest']) await (await fetch(`${url}/${client}`)).arrayBuffer()
+  t.strictSame(timeoutsMs, [30_000, 5000])
 })
 
 t.test('an incomplete request times out with an error, wherever it stops', async t => {

@@ -12,12 +12,15 @@ const maxDownloadsPerAddress = 8
 
 /**
  * Tracks downloads of the product list. Downloads of the same version share its bytes. If all versions together use too
- * much memory, the downloads of the oldest one are aborted.
+ * much memory, the downloads of the oldest one are aborted. Admin tabs' updates are never aborted, so the total can
+ * exceed the limit by one list.
  */
 export class ListDownloadTracker {
   /** For each version of the product list, oldest first, the HTTP responses that are still sending it. */
   readonly #responsesByList = new Map<Buffer, Set<ServerResponse>>()
   readonly #downloadsByAddress = new ConnectionCounter<string>()
+  /** Which of the lists are admin tabs' updates. */
+  readonly #updates = new WeakSet<Buffer>()
   #totalBytes = 0
   #latestListBytes = 0
   #sendQueue: Promise<void> = Promise.resolve()
@@ -53,20 +56,38 @@ export class ListDownloadTracker {
   }
 
   /**
-   * Like `scheduleSend`, for an admin tab's update. A small update isn't tracked, because it would pass for the latest
-   * list, and `startDownload` doesn't limit small lists.
+   * Like `scheduleSend`, for an admin tab's update. Throws OVERLOADED if other tabs' updates leave no room for it.
+   * Tabs retry, so if they aborted each other's downloads, none would finish.
    */
   async scheduleUpdate(update: Buffer, response: ServerResponse): Promise<Buffer> {
-    return update.length > largeListBytes ? this.scheduleSend(update, response) : update
+    // Small updates aren't tracked. Otherwise, `startDownload` would take the product list to be small, and stop
+    // limiting downloads.
+    if (update.length <= largeListBytes) return update
+
+    this.#updates.add(update)
+    return this.scheduleSend(update, response)
+  }
+
+  /** A single update always fits, however large it is. */
+  #hasRoomForUpdate(update: Buffer): boolean {
+    const otherUpdates = [...this.#responsesByList.keys()].filter(list => this.#updates.has(list))
+    const usedBytes = otherUpdates.reduce((sum, { length }) => sum + length, 0)
+    return usedBytes === 0 || usedBytes + update.length <= maxTotalBytes
   }
 
   /** Starts tracking a new version of the list, aborting the downloads of older versions to make room for it. */
   #addList(list: Buffer): Set<ServerResponse> {
+    if (this.#updates.has(list) && !this.#hasRoomForUpdate(list)) {
+      throw new BazaarError('OVERLOADED', 'too many admin tabs are downloading the products')
+    }
+
     this.#latestListBytes = list.length
 
     let neededBytes = this.#totalBytes + list.length
     for (const [oldList, slowResponses] of this.#responsesByList) {
       if (neededBytes <= maxTotalBytes) break
+      if (this.#updates.has(oldList)) continue
+
       neededBytes -= oldList.length
       for (const response of slowResponses) response.destroy()
     }

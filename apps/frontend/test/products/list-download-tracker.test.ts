@@ -124,3 +124,22 @@ tap.test(
     t.equal(reader.closed, true)
   },
 )
+
+tap.test("an admin tab's download is never aborted, and is refused only because of other tabs", async t => {
+  const tracker = new ListDownloadTracker()
+  const createList = () => Buffer.alloc(20 * 1024 * 1024)
+  const [firstTab, secondTab, guest] = [createResponse(), createResponse(), createResponse()]
+  await tracker.scheduleUpdate(createList(), firstTab)
+  await tracker.scheduleSend(createList(), guest)
+
+  await Promise.all([
+    tracker.scheduleUpdate(createList(), secondTab),
+    t.rejects(tracker.scheduleUpdate(createList(), createResponse()), { reason: 'OVERLOADED' }),
+  ])
+  await tracker.scheduleSend(createList(), createResponse())
+  t.strictSame([firstTab.closed, secondTab.closed, guest.closed], [false, false, true])
+
+  firstTab.destroy()
+  secondTab.destroy()
+  await t.resolves(tracker.scheduleUpdate(Buffer.alloc(49 * 1024 * 1024), createResponse()))
+})
