@@ -382,6 +382,23 @@ t.test('the Register is ready before the archive arrives, but the editor waits f
   await page.getByRole('heading', { name: 'Old lamp' }).waitFor()
 })
 
+t.test("while the archive can't be loaded, its count is hidden, and the editor shows the error", async t => {
+  await store.requestOrThrow('PUT', '/products/WORN', { title: 'Worn rug', price: 5 })
+  const error = { reason: 'INVALID', message: 'no archive' }
+  await page.route(/offSale/, route => route.fulfill({ status: 400, json: { error } }))
+  await page.goto(`${store.url}/shop#products`)
+  await page.reload()
+  await page.getByText('Worn rug').first().waitFor()
+  await store.requestOrThrow('DELETE', '/products/WORN')
+  await page.getByText('Worn rug').first().waitFor({ state: 'detached' })
+  t.equal(await page.getByRole('button', { name: /^Archived/ }).count(), 0)
+
+  await page.getByRole('link', { name: 'Add product' }).click()
+  await page.getByRole('alert').getByRole('button', { name: 'Try again' }).waitFor()
+  await page.unroute(/offSale/)
+  await getField('Title').waitFor()
+})
+
 t.test('the browser logged no errors', async t => {
   t.strictSame(browserErrors, [])
 })

@@ -224,6 +224,31 @@ t.test("a response that was on its way doesn't undo a write, but the next one co
   t.strictSame([listActive(), requests.length], [[soldMug, vase], 1])
 })
 
+t.test('shipping waits up to 30 seconds for the archive, but only for an unknown product', async t => {
+  const wait = await connect(t)
+  isArchiveLoaded.value = false
+  const archive = createSlowResponse()
+  const update = { index: 11, data: [mug] }
+  mockApi(update, archive.response, update, update, update)
+  await loadProducts(true)
+  await wait(0)
+
+  const finished: string[] = []
+  void tryToSyncProducts([mug]).then(() => finished.push('known'))
+  void tryToSyncProducts([mug, urn]).then(() => finished.push('early'))
+  await wait(29)
+  t.strictSame(finished, ['known'])
+
+  void tryToSyncProducts([urn]).then(() => finished.push('late'))
+  await wait(5)
+  t.strictSame(finished, ['known', 'early'])
+
+  await archive.send(JSON.stringify({ data: [urn], next: null }))
+  await archive.close()
+  await wait(0)
+  t.strictSame(finished, ['known', 'early', 'late'])
+})
+
 t.test('shipping waits only briefly for a silent catalog, and not at all for one that is down', async t => {
   const wait = await connect(t)
   const respond = delayResponse()
