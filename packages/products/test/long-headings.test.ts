@@ -131,7 +131,7 @@ t.test("in a file with prices, a number that describes one item isn't proposed",
     |Anzahl Seiten|Füllmenge|Verpackungsmenge|Quantité par lot|Cantidad por caja|Quantità per confezione
     |Quantidade por embalagem|Aantal per doos|Pack size (pcs)|Case size (each)|Package size|Packaging unit|Pack contents
     |Gebindegröße|Stück pro Packung|Inhalt (ml)|Pcs/ctn|Box size [pcs]|Units per pallet|Pieces per bag|Pcs (per box)
-    |Units per case UK`)) {
+    |Units per case UK|Sheets per pad|Capsules per jar|Yards per ball`)) {
     t.equal((await read(`Name;Price;${heading}\nMug;9;6`)).stockHint, null, heading)
   }
 

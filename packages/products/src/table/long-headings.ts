@@ -196,13 +196,19 @@ const itemFigurePattern = new RegExp(
     ^ve$ (?:thread|page|review)count (?<!ope)rating ^(?:shelf|bin|aisle|regal|location)(?:no|nr|number)?$`),
 )
 
+/** `Sheets per pad` describes one item, but `Copies per store` may be the stock. */
+const perItemPattern = new RegExp(
+  `\\sper\\s(?!${anyOf('store shop location branch warehouse site negozio magazzino winkel locatie filia')})\\p{L}`,
+  'iu',
+)
+
 /** Whether a heading that doesn't speak of stock could still mean it, such as `Copies` or a word in another language. */
 function couldBeStock(heading: string): boolean {
   const letters = toLetters(heading)
   const isPackQuantity = contentsPattern.test(letters) && likelyPatterns.quantity.test(letters)
   const withoutUnit = toLetters(heading.replace(/[([][^([]*$/, ''))
   const isItemFigure = itemFigurePattern.test(letters) || itemFigurePattern.test(withoutUnit)
-  return !(isPackQuantity || isItemFigure || aboutStockPattern.test(letters))
+  return !(isPackQuantity || isItemFigure || perItemPattern.test(heading) || aboutStockPattern.test(letters))
 }
 
 /** Lists the unused columns that may hold the stock of a table in which none was recognized. */
