@@ -228,7 +228,7 @@ t.test('a supervisor that runs out of file descriptors restarts a process once s
   writeFileSync(
     script,
     `import { closeSync, openSync } from 'node:fs'
-     import { Supervisor } from ${toImportSpecifier('supervisor.ts')}
+     import { Supervisor } from ${toImportSpecifier('supervisor/supervisor.ts')}
      const files = []
      const takeAll = () => { try { for (;;) files.push(openSync('/dev/null')) } catch {} }
      const onNotice = ({ type, exitReason }) => {
@@ -304,7 +304,7 @@ t.test('nothing outlives a supervisor that was killed, not even a paused process
   const toImportSpecifier = (file: string) => JSON.stringify(new URL(`../../src/${file}`, import.meta.url).href)
   writeFileSync(
     script,
-    `import { Supervisor } from ${toImportSpecifier('supervisor.ts')}
+    `import { Supervisor } from ${toImportSpecifier('supervisor/supervisor.ts')}
      const specs = ${JSON.stringify([createSpec(dataDir, 'order-1'), createSpec(dataDir, 'order-2')])}
      const healthy = new Set()
      const isHealthy = async name => { healthy.add(name); return true }
