@@ -94,7 +94,7 @@ function formatSummaryTable({ runs, savings, ratePerSecond }: BenchmarkResult): 
     columns.push(['late', run => formatCount(run.lateStarts)], ['missed', run => formatCount(run.missedStarts)])
   }
 
-  // `--p` may repeat a value, so a saving is found by position: `runs` starts with the cached runs, in the same order.
+  // `runs` starts with the cached runs, in the order of `savings`. Matching by p would fail if `--p` repeats a value.
   const savingCells = savings.map(saving => formatSaving(saving, runs, findUnclearNote(saving, 0) ? ' *' : ''))
   if (savings.length > 0) columns.push([alignLeft('time saved'), run => savingCells[runs.indexOf(run)] ?? ''])
 

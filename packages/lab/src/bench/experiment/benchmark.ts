@@ -121,7 +121,7 @@ async function warmUpShops(sessions: readonly Session[], { url, probabilities, c
   await runInSlices([experiments], { iterations, seconds: maxWarmUpSeconds }, minSlicesForCi95)
 
   const results = experiments.map(experiment => experiment.getResult())
-  // If every lookup fails at once, a short warm-up ends before the stall timeout does.
+  // A short warm-up can end before a client gives up. So it has also failed if no lookup has succeeded.
   const aborted = results.find(({ givenUp, lookup, errors }) => givenUp || (errors > 0 && lookup.count === 0))
   if (aborted) throw new ConnectionError(`the shop failed while warming up: ${aborted.errorMessages[0]}`)
 
