@@ -117,7 +117,8 @@ t.test("a column that earlier releases left unused doesn't rename products, so a
 
 t.test('if no heading speaks of stock, any column that may hold counts is proposed', async t => {
   for (const heading of split(`Number of pieces|Copies|在庫|Остаток|Boxes|Number of packs|Shelf count|Netherlands
-    |Copies per store|Pezzi per negozio|Showcase|Copies (Leeds)|Leeds (pcs)|Packages|Packungen`)) {
+    |Copies per store|Pezzi per negozio|Showcase|Copies (Leeds)|Leeds (pcs)|Packages|Packungen
+    |Units per size|Count per SKU|Pezzi per taglia|Stuks per maat|Balance as per books`)) {
     const { stockHint } = await read(`Name;Price;Pack qty;Pcs/box;Stock number;${heading}\nMug;9;6;6;1041;7`)
     t.equal(stockHint?.split(';')[0], `the stock may be in "${heading}"`, heading)
   }

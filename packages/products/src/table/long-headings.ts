@@ -196,11 +196,11 @@ const itemFigurePattern = new RegExp(
     ^ve$ (?:thread|page|review)count (?<!ope)rating ^(?:shelf|bin|aisle|regal|location)(?:no|nr|number)?$`),
 )
 
-/** `Sheets per pad` describes one item, but `Copies per store` may be the stock. */
-const perItemPattern = new RegExp(
-  `\\sper\\s(?!${anyOf('store shop location branch warehouse site negozio magazzino winkel locatie filia')})\\p{L}`,
-  'iu',
-)
+const placeOrVariant = anyOf(`store shop location branch warehouse site negozio magazzino winkel locatie filia
+  size colou?r variant sku title taglia maat kleur`)
+
+/** `Sheets per pad` describes one item, but `Copies per store` and `Units per size` may be the stock. */
+const perItemPattern = new RegExp(`(?<!\\bas)\\sper\\s(?!${placeOrVariant})\\p{L}`, 'iu')
 
 /** Whether a heading that doesn't speak of stock could still mean it, such as `Copies` or a word in another language. */
 function couldBeStock(heading: string): boolean {
