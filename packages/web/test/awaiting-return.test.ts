@@ -1,10 +1,17 @@
 import './fixtures/browser-globals.ts'
 import t, { type Test } from 'tap'
+import { waitFor } from '../../../test/support/wait.ts'
 import { getExchangedStates } from '../src/admin/orders/model/item-states.ts'
-import { cachedOrders, hasMoreAwaitingReturn, loadOrdersAwaitingReturn } from '../src/admin/orders/model/order-cache.ts'
+import {
+  cachedOrders,
+  hasMoreAwaitingReturn,
+  listedOrderNumbers,
+  loadOrdersAwaitingReturn,
+} from '../src/admin/orders/model/order-cache.ts'
 import { exportOrders } from '../src/admin/orders/model/order-export.ts'
 import { summarizeLines } from '../src/admin/orders/model/order-helpers.ts'
-import { loadOrders, nextOrderCursor, updateOrderQuery } from '../src/admin/orders/model/order-list.ts'
+import { isLoadingOrders, loadOrders, nextOrderCursor, updateOrderQuery } from '../src/admin/orders/model/order-list.ts'
+import { storeProducts } from '../src/admin/state/product-state.ts'
 import { openAdmin } from './fixtures/admin.ts'
 import { allOrders, createOrder, lastPage, threeMugs } from './fixtures/orders.ts'
 
@@ -37,6 +44,8 @@ async function openShop(listed: object[], awaiting = [...newer, createReplacemen
   return shop
 }
 
+const waitForOlderReplacements = () => waitFor('the older replacements', () => !hasMoreAwaitingReturn.value)
+
 async function exportLastItems(t: Test, tab: 'all' | 'awaiting-return'): Promise<string> {
   const downloads = t.capture(URL, 'createObjectURL')
   await exportOrders({ ...allOrders, tab })
@@ -52,10 +61,30 @@ async function exportLastItems(t: Test, tab: 'all' | 'awaiting-return'): Promise
 t.test('a row names the item that came back, even if its replacement is older than the newest 50', async t => {
   const shop = await openShop([original])
   await updateOrderQuery(allOrders)
+  await waitForOlderReplacements()
   t.equal(summarizeLines(original, getExchangedStates(original)), 'Taken back: Cup')
 
   await updateOrderQuery(allOrders)
   t.equal(shop.loads, 2, 'the older ones load once')
+})
+
+t.test("the list doesn't wait for the older replacements, and a second search shares their download", async t => {
+  const shop = await openShop([original])
+  const respond = globalThis.fetch
+  const slowLink = Promise.withResolvers<void>()
+  globalThis.fetch = async url => {
+    if (String(url).includes('awaitingReturn')) await slowLink.promise
+    return respond(url)
+  }
+
+  for (const attempt of ['first', 'second']) {
+    await updateOrderQuery(allOrders)
+    t.strictSame([listedOrderNumbers.value, isLoadingOrders.value], [[original.number], false], attempt)
+  }
+
+  slowLink.resolve()
+  await waitForOlderReplacements()
+  t.equal(shop.loads, 2)
 })
 
 t.test('newer orders, and those with items left, load no older replacements', async t => {
@@ -82,6 +111,12 @@ t.test('the export names the item that came back', async t => {
 })
 
 t.test('the export of Awaiting return names the old item', async t => {
+  await openShop([], newer)
+  t.equal(await exportLastItems(t, 'awaiting-return'), 'Not back yet: 1 × Mug')
+})
+
+t.test('an old item keeps its title once its product is archived', async t => {
+  storeProducts([{ name: 'MUG', title: 'Mug', price: 9, quantity: 0, isArchived: true }])
   await openShop([], newer)
   t.equal(await exportLastItems(t, 'awaiting-return'), 'Not back yet: 1 × Mug')
 })

@@ -6,8 +6,8 @@ import { sumAmounts } from '@bazaar/contract/rules/money'
 import { useState } from 'preact/hooks'
 import { t } from '../../../shared/i18n.ts'
 import { formatCurrency } from '../../state/format.ts'
+import { getKnownTitle } from '../../state/listing-state.ts'
 import { hasPendingRequest } from '../../state/outbox.ts'
-import { getProductTitle } from '../../state/product-state.ts'
 import { Button } from '../../ui/button.tsx'
 import { Dialog, DialogActions } from '../../ui/dialog.tsx'
 import { Notice } from '../../ui/layout.tsx'
@@ -89,7 +89,7 @@ function listItemSteps(shown: OrderDetails, item: Item): Step[] {
     })
 
   if (old && away > 0 && (!shown.replaces || shown.number === order.number)) {
-    const oldProduct = getProductTitle(old.sku)
+    const oldProduct = getKnownTitle(old.sku)
     const text = t('Replaced, and not back in stock: {units} × {product}', { units: away, product: oldProduct })
     const actions: Action[] = [[t('Old item is back'), () => recordOldUnit(item)]]
     steps.push({ text, actions, isNeutral: true, writeOff: { item, product: oldProduct } })

@@ -4,7 +4,7 @@ import { formatUnits, type ItemState, listItemStates, listUnits } from '@bazaar/
 import { listAwaitedUnits, type SentItem } from '@bazaar/contract/rules/sent-items'
 import { computed } from '@preact/signals'
 import { t } from '../../../shared/i18n.ts'
-import { getProductTitle } from '../../state/product-state.ts'
+import { getKnownTitle } from '../../state/listing-state.ts'
 import { cachedOrders } from './order-cache.ts'
 
 type ReplacementsByOriginal = ReadonlyMap<number | undefined, readonly OrderDetails[]>
@@ -28,7 +28,7 @@ export function getExchangedStates(order: OrderDetails, known = cachedReplacemen
 
 /** Names the old items that a replacement awaits. Null if there are none. */
 export function describeAwaitedItems(order: OrderDetails): string | null {
-  const items = formatUnits(listAwaitedUnits(order).map(units => ({ ...units, title: getProductTitle(units.name) })))
+  const items = formatUnits(listAwaitedUnits(order).map(units => ({ ...units, title: getKnownTitle(units.name) })))
   return items === '' ? null : t('Not back yet: {items}', { items })
 }
 

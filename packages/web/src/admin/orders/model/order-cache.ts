@@ -3,6 +3,7 @@ import { maxOrdersPerLookup, maxOrdersPerPage } from '@bazaar/contract/api/limit
 import { hasItemsToShip, isAwaitingPickup } from '@bazaar/contract/rules/order-status'
 import { getReplacedNumber } from '@bazaar/contract/rules/replacements'
 import { isAwaitingReturn } from '@bazaar/contract/rules/sent-items'
+import { CoalescedCall } from '@bazaar/contract/util/concurrency'
 import { computed, type ReadonlySignal, signal } from '@preact/signals'
 import { apiGet, apiGetAll, catchApiError, requestWithRetry, startPolling } from '../../../shared/api.ts'
 import { subscribeToEvents } from '../../../shared/event-stream.ts'
@@ -116,12 +117,12 @@ export async function loadOrdersAwaitingReturn(): Promise<void> {
   await refreshList(ordersAwaitingReturn, data)
 }
 
-/** If a shipped order has nothing left, only its replacements tell which item was taken back. */
+/** Whether a shipped order has no items left. Its row then needs its replacements, to name what came back. */
 const isTakenBack = (order: OrderWithBuyer): boolean =>
   order.packed === true && (order.state === 'cancelled' || countUnreturnedUnits(order) === 0)
 
 /** A replacement has a higher number than the order that it replaces. */
-export const mayLackReplacements = (order: OrderWithBuyer): boolean =>
+const mayLackReplacements = (order: OrderWithBuyer): boolean =>
   isTakenBack(order) && order.number < (awaitingReturnCursor.peek() ?? 0)
 
 /** Loads older replacements that await a return, as far back as is needed to name these orders' items. */
@@ -133,13 +134,17 @@ export async function loadAwaitingReturnFor(orders: readonly OrderWithBuyer[]): 
     if (error !== null && error.reason !== 'UPGRADING' && error.reason !== 'INVALID') throw error
   }
 
-  while (orders.some(mayLackReplacements)) {
-    const before = awaitingReturnCursor.peek()
-    const { data, next } = await apiGet(`/orders?awaitingReturn=true&before=${before}&limit=${maxOrdersPerPage}`)
-    cacheFetchedOrders(data)
-    awaitingReturnCursor.value = next ?? 0
-  }
+  while (orders.some(mayLackReplacements)) await olderPageLoader.run()
 }
+
+const olderPageLoader = new CoalescedCall(async () => {
+  const before = awaitingReturnCursor.peek()
+  if (before === 0) return
+
+  const { data, next } = await apiGet(`/orders?awaitingReturn=true&before=${before}&limit=${maxOrdersPerPage}`)
+  cacheFetchedOrders(data)
+  awaitingReturnCursor.value = next ?? 0
+})
 
 type OrderList = ReadonlySignal<readonly OrderWithBuyer[]>
 

@@ -12,7 +12,6 @@ import {
   loadAwaitingReturnFor,
   loadOrdersAwaitingRefund,
   loadOrdersByNumber,
-  mayLackReplacements,
   subscribeToOrders,
 } from './order-cache.ts'
 import {
@@ -92,9 +91,7 @@ export async function updateOrderQuery(change: Partial<OrderListFilter>, isTypin
   isLoadingOrders.value = true
   nextOrderCursor.value = null
 
-  const cachedMatches = [...cachedOrders.peek().values()]
-    .filter(createQueryMatcher(query))
-    .filter(order => !mayLackReplacements(order))
+  const cachedMatches = [...cachedOrders.peek().values()].filter(createQueryMatcher(query))
   listedOrderNumbers.value = toNumbersNewestFirst(cachedMatches).slice(0, pageSize)
 
   if (isTyping) await delay(searchDebounceMs)
@@ -112,7 +109,6 @@ export async function loadOrders(before = newestCursor): Promise<void> {
       if (page.data.length > 0 || page.next === null) break
       page = await fetchOrderPage(query, page.next, maxOrdersPerPage)
     }
-    if (isCurrent()) await loadAwaitingReturnFor(page.data)
     if (!isCurrent()) return
 
     cacheFetchedOrders(page.data)
@@ -128,6 +124,10 @@ export async function loadOrders(before = newestCursor): Promise<void> {
   if (!isCurrent()) return
   isLoadingOrders.value = false
   orderListError.value = error
+
+  // Older replacements only correct an item's name, and may take megabytes, so nothing waits for them.
+  const listed = (listedOrderNumbers.peek() ?? []).flatMap(number => cachedOrders.peek().get(number) ?? [])
+  void catchApiError(() => loadAwaitingReturnFor(listed))
 }
 
 /** Catches up on the events that were missed while the connection was down, without moving any row. */
