@@ -60,8 +60,7 @@ export class ListDownloadTracker {
    * Tabs retry, so if they aborted each other's downloads, none would finish.
    */
   async scheduleUpdate(update: Buffer, response: ServerResponse): Promise<Buffer> {
-    // Small updates aren't tracked. Otherwise, `startDownload` would take the product list to be small, and stop
-    // limiting downloads.
+    // `startDownload` limits downloads only while `#latestListBytes` is large, so a small update must not set it.
     if (update.length <= largeListBytes) return update
 
     this.#updates.add(update)
