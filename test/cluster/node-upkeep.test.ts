@@ -96,5 +96,6 @@ t.test("with two empty nodes, up and status point to the cluster's guide", async
   for (const node of [b, c]) {
     await waitForOutput(node, advice)
     t.notMatch(node.output, ' recover ')
+    t.notMatch(node.output, /cluster\.md\n +to move an existing shop/)
   }
 })

@@ -9,7 +9,7 @@ const readinessTimeoutMs = 5000
 /** How often a waiting node asks the others for their status, to see whether the hint is still true. */
 const hintIntervalMs = 2000
 
-const majorityHint =
+export const majorityHint =
   'the shop opens once a majority of nodes are running; a new shop, or a node without data, needs all of them once'
 
 /** Returns what it takes for the shop to open. */
@@ -17,7 +17,7 @@ export async function fetchWaitingHint(cluster: Pick<Cluster, 'status'>): Promis
   return getRecoveryAdvice(await cluster.status()) ?? majorityHint
 }
 
-/** Empty nodes may connect long after this one has printed `shownHint`. This prints the recovery advice then, once. */
+/** Prints the recovery advice once most nodes turn out to be empty, which may be long after `shownHint`. */
 export async function watchForLostMajority(
   cluster: Pick<Cluster, 'status'>,
   shownHint: string,

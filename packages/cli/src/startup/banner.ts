@@ -9,7 +9,7 @@ import {
 import { maxGracePeriodSeconds, pollUntil } from '@bazaar/contract'
 import type { SkippedProduct } from '@bazaar/products'
 import { describePause, fetchShopSummary, formatCurl, formatTokenExpression } from '../shop/shop-summary.ts'
-import { fetchWaitingHint, watchForLostMajority } from '../shop/waiting-node.ts'
+import { fetchWaitingHint, majorityHint, watchForLostMajority } from '../shop/waiting-node.ts'
 import { createLocalSignInLink, isStdoutJournal } from '../sign-in/create-link.ts'
 import { findUnitByPid } from '../systemd/unit-state.ts'
 import { isDetached } from './detach.ts'
@@ -42,7 +42,8 @@ export async function printStartupBanner(cluster: Cluster, options: BannerOption
   if (options.isClassroom) await printClassroomBanner(cluster, options)
   else if (standbyReason === null) await printShopBanner(cluster, options)
   else if (!isNode) console.log(`standby ${url}\n  ${standbyReason}`)
-  else console.log(`waiting ${url}\n  ${standbyReason}\n  ${waitingHint}\n  ${moveHint}`)
+  else console.log(`waiting ${url}\n  ${standbyReason}\n  ${waitingHint}`)
+  if (waitingHint === majorityHint) console.log(`  ${moveHint}`)
 
   const orderAccessWarning = await describeUnsharedOrderAccess(dataDirectory, standbyReason === null)
   if (orderAccessWarning !== null) console.log(`  note:  ${orderAccessWarning}`)
