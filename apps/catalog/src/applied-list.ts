@@ -8,7 +8,8 @@ import { writeFileAtomic } from '@bazaar/data-directory'
  * The rows of the product list that a cluster node has last applied. Another node may have applied a newer list since,
  * and applying these rows again after a restart would put the old prices back.
  *
- * Each row has its own hash, because an untouched file yields another list once a sale in it starts or ends.
+ * Each row has its own hash. When a sale in the file starts or ends, that row's price changes although nobody edited
+ * the file, and the other rows must not be applied again.
  */
 export interface AppliedList {
   has(row: SeedProduct): boolean

@@ -28,7 +28,7 @@ export class ReplicaAlerts {
     const voters = running.filter(({ role, diskFull }) => role !== 'learner' && !diskFull)
     const hasQuorum = isPostgresBacked(running) || voters.length > replicas.length / 2
 
-    // A full disk has its own alert, and the alert of a replica that is down says if the quorum is lost.
+    // A full disk has its own alert. A lost quorum is reported in the alert for each replica that is down.
     const hasFullDisk = running.some(({ diskFull, isStalled }) => diskFull || isStalled)
     const isExplained = hasFullDisk || (!hasQuorum && downNames.length > 0)
     const problems = new Map<string, Problem>()

@@ -5,9 +5,9 @@ type Server = Pick<PostgresSession, 'timeline' | 'systemId'>
 /**
  * Recognizes an outdated primary by its PostgreSQL timeline, which goes up with each failover to a standby.
  *
- * `pg_upgrade` starts again at timeline 1, with a new system identifier. So a server with the current identifier is
- * compared only with the timelines since that upgrade. A server with another identifier, or an unknown one, may be left
- * over from before the upgrade, and is compared with all timelines.
+ * `pg_upgrade` starts again at timeline 1, with a new system identifier. Suppose that it ran at timeline 5. A server
+ * with the new identifier is then current at timeline 2. One with another identifier, or an unknown one, may be left
+ * over from before the upgrade, so it's outdated below timeline 5.
  */
 export class TimelineTracker {
   #systemId: string | null = null
