@@ -10,7 +10,13 @@ import {
 } from '../src/admin/orders/model/order-cache.ts'
 import { exportOrders } from '../src/admin/orders/model/order-export.ts'
 import { summarizeLines } from '../src/admin/orders/model/order-helpers.ts'
-import { isLoadingOrders, loadOrders, nextOrderCursor, updateOrderQuery } from '../src/admin/orders/model/order-list.ts'
+import {
+  isLoadingOrders,
+  loadOrders,
+  nextOrderCursor,
+  orderListError,
+  updateOrderQuery,
+} from '../src/admin/orders/model/order-list.ts'
 import { storeProducts } from '../src/admin/state/product-state.ts'
 import { openAdmin } from './fixtures/admin.ts'
 import { allOrders, createOrder, lastPage, threeMugs } from './fixtures/orders.ts'
@@ -85,6 +91,35 @@ t.test("the list doesn't wait for the older replacements, and a second search sh
   slowLink.resolve()
   await waitForOlderReplacements()
   t.equal(shop.loads, 2)
+})
+
+t.test('two searches load only the one older page that their order needs', async t => {
+  const resent = Array.from({ length: 2100 }, (_, index) => createReplacement(5000 - index, 2500 - index, 0))
+  const shop = await openShop([{ ...original, number: 4500 }], resent)
+  const respond = globalThis.fetch
+  const slowLink = Promise.withResolvers<void>()
+  globalThis.fetch = async url => {
+    if (String(url).includes('awaitingReturn')) await slowLink.promise
+    return respond(url)
+  }
+
+  await updateOrderQuery(allOrders)
+  await updateOrderQuery(allOrders)
+  slowLink.resolve()
+  await waitFor('the older page', () => cachedOrders.value.has(4501))
+  t.equal(shop.loads, 2)
+})
+
+t.test("the list shows an error if the older replacements can't be loaded", async t => {
+  await openShop([original])
+  const respond = globalThis.fetch
+  const error = { reason: 'INVALID', message: 'no replacements' }
+  globalThis.fetch = async url =>
+    String(url).includes('awaitingReturn') ? Response.json({ error }, { status: 400 }) : respond(url)
+
+  await updateOrderQuery(allOrders)
+  t.equal(await waitFor('the error', () => orderListError.value?.message), 'no replacements')
+  t.strictSame(listedOrderNumbers.value, [original.number])
 })
 
 t.test('newer orders, and those with items left, load no older replacements', async t => {

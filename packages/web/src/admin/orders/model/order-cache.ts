@@ -3,7 +3,6 @@ import { maxOrdersPerLookup, maxOrdersPerPage } from '@bazaar/contract/api/limit
 import { hasItemsToShip, isAwaitingPickup } from '@bazaar/contract/rules/order-status'
 import { getReplacedNumber } from '@bazaar/contract/rules/replacements'
 import { isAwaitingReturn } from '@bazaar/contract/rules/sent-items'
-import { CoalescedCall } from '@bazaar/contract/util/concurrency'
 import { computed, type ReadonlySignal, signal } from '@preact/signals'
 import { apiGet, apiGetAll, catchApiError, requestWithRetry, startPolling } from '../../../shared/api.ts'
 import { subscribeToEvents } from '../../../shared/event-stream.ts'
@@ -134,17 +133,22 @@ export async function loadAwaitingReturnFor(orders: readonly OrderWithBuyer[]): 
     if (error !== null && error.reason !== 'UPGRADING' && error.reason !== 'INVALID') throw error
   }
 
-  while (orders.some(mayLackReplacements)) await olderPageLoader.run()
+  while (orders.some(mayLackReplacements)) {
+    olderPageLoad ??= loadOlderPage().finally(() => {
+      olderPageLoad = null
+    })
+    await olderPageLoad
+  }
 }
 
-const olderPageLoader = new CoalescedCall(async () => {
-  const before = awaitingReturnCursor.peek()
-  if (before === 0) return
+let olderPageLoad: Promise<void> | null = null
 
+async function loadOlderPage(): Promise<void> {
+  const before = awaitingReturnCursor.peek()
   const { data, next } = await apiGet(`/orders?awaitingReturn=true&before=${before}&limit=${maxOrdersPerPage}`)
   cacheFetchedOrders(data)
   awaitingReturnCursor.value = next ?? 0
-})
+}
 
 type OrderList = ReadonlySignal<readonly OrderWithBuyer[]>
 

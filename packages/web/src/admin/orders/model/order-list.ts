@@ -125,9 +125,11 @@ export async function loadOrders(before = newestCursor): Promise<void> {
   isLoadingOrders.value = false
   orderListError.value = error
 
-  // Older replacements only correct an item's name, and may take megabytes, so nothing waits for them.
+  // Older replacements only correct an item's name, and may take megabytes, so the list doesn't wait for them.
   const listed = (listedOrderNumbers.peek() ?? []).flatMap(number => cachedOrders.peek().get(number) ?? [])
-  void catchApiError(() => loadAwaitingReturnFor(listed))
+  void catchApiError(() => loadAwaitingReturnFor(listed)).then(error => {
+    if (isCurrent()) orderListError.value ??= error
+  })
 }
 
 /** Catches up on the events that were missed while the connection was down, without moving any row. */
