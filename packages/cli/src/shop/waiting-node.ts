@@ -17,7 +17,7 @@ export async function fetchWaitingHint(cluster: Pick<Cluster, 'status'>): Promis
   return getRecoveryAdvice(await cluster.status()) ?? majorityHint
 }
 
-/** Prints the recovery advice once most nodes turn out to be empty, which may be long after `shownHint`. */
+/** Prints the recovery advice once most nodes turn out to be empty, unless `shownHint` already gave it. */
 export async function watchForLostMajority(
   cluster: Pick<Cluster, 'status'>,
   shownHint: string,
