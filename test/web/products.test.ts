@@ -382,7 +382,7 @@ t.test('the Register is ready before the archive arrives, but the editor waits f
   await page.getByRole('heading', { name: 'Old lamp' }).waitFor()
 })
 
-t.test("while the archive can't be loaded, its count is hidden, and the editor shows the error", async t => {
+t.test("while the archive can't be loaded, its count is hidden, and Buyers and the editor show the error", async t => {
   await store.requestOrThrow('PUT', '/products/WORN', { title: 'Worn rug', price: 5 })
   const error = { reason: 'INVALID', message: 'no archive' }
   await page.route(/offSale/, route => route.fulfill({ status: 400, json: { error } }))
@@ -393,10 +393,48 @@ t.test("while the archive can't be loaded, its count is hidden, and the editor s
   await page.getByText('Worn rug').first().waitFor({ state: 'detached' })
   t.equal(await page.getByRole('button', { name: /^Archived/ }).count(), 0)
 
+  await page.goto(`${store.url}/shop#buyers`)
+  await page.getByRole('alert').getByText('no archive').waitFor()
+
+  await page.goto(`${store.url}/shop#products`)
   await page.getByRole('link', { name: 'Add product' }).click()
   await page.getByRole('alert').getByRole('button', { name: 'Try again' }).waitFor()
   await page.unroute(/offSale/)
   await getField('Title').waitFor()
+})
+
+t.test('after a sign-out, the editor stays open, and still knows the archived SKUs', async t => {
+  await store.requestOrThrow('PUT', '/products/JUG', { title: 'Jug', price: 5, quantity: 10 })
+  await store.requestOrThrow('PUT', '/products/URN', { title: 'Urn', price: 5 })
+  await store.requestOrThrow('DELETE', '/products/URN')
+  const { token } = await store.requestOrThrow('POST', '/tokens', { name: 'potter', may: ['stock'] })
+  const staffPage = await openPage(t, browser, `${store.url}/shop#token=${token}`)
+  const sku = staffPage.getByRole('textbox', { name: /^SKU/ })
+  const saveButton = staffPage.getByRole('button', { name: 'Save', exact: true })
+  await staffPage.goto(`${store.url}/shop#products/JUG`)
+  await staffPage.getByRole('textbox', { name: 'Title' }).fill('Milk jug')
+
+  // A sale makes the tab notice that its token is gone. Once it shows the sale, it has loaded the products as a guest.
+  await store.requestOrThrow('DELETE', '/tokens/potter')
+  await store.requestOrThrow('POST', '/orders', { name: 'JUG', quantity: 1 })
+  await staffPage.getByRole('heading', { name: 'You’ve been signed out' }).waitFor()
+  await staffPage.getByText('9 available').waitFor()
+
+  await sku.fill('URN')
+  await pressButton(saveButton)
+  await staffPage.getByText('The archived product Urn has this SKU.').waitFor()
+  await sku.fill('JUG')
+
+  // From now on, the archive fails to load. The save must not wait for it.
+  await staffPage.route(/offSale/, route => route.abort())
+  await staffPage.getByLabel('Or enter an access token').fill(store.adminToken)
+  await Promise.all([
+    staffPage.waitForRequest(/offSale/),
+    pressButton(staffPage.getByRole('button', { name: 'Sign in' })),
+  ])
+  await pressButton(saveButton)
+  await staffPage.locator('.unsaved').waitFor({ state: 'detached' })
+  t.hasStrict(await getProduct('JUG'), { title: 'Milk jug', quantity: 9 })
 })
 
 t.test('the browser logged no errors', async t => {

@@ -293,6 +293,7 @@ t.test('an invitation signs in a staff member, who is told when they’re remove
   await staffPage.getByText(/^The owner removed your access \(.*\d/).waitFor()
   await staffPage.getByLabel('Or enter an access token').fill(cluster.adminToken)
   await staffPage.getByRole('button', { name: 'Sign in' }).click()
+  await staffPage.getByLabel('Or enter an access token').waitFor({ state: 'detached' })
   t.equal(await staffPage.getByLabel('Reason').inputValue(), 'damaged')
 
   await staffPage.getByRole('button', { name: 'Adjust', exact: true }).click()

@@ -12,6 +12,7 @@ import {
   syncProducts,
   tryToSyncProducts,
 } from '../src/admin/state/product-sync.ts'
+import { accessToken } from '../src/shared/storage.ts'
 import { mug, openAdmin } from './fixtures/admin.ts'
 import { createFailure, createSlowResponse, delayResponse, mockApi, mockSlowDownload } from './fixtures/api.ts'
 import { flushPromises, showTab } from './fixtures/timers.ts'
@@ -158,6 +159,21 @@ t.test('after signing out, a late response adds no staff figures, and events nee
   followProductEvent({ ...publicMug, quantity: 1, index: 12 })
   await wait(1)
   t.strictSame([listActive(), requests.flat()], [[{ ...publicMug, quantity: 1 }], ['GET /products']])
+})
+
+t.test('a tab whose token was rejected keeps the archive until the user continues as a guest', async t => {
+  const wait = await connect(t)
+  mockApi({ index: 10, data: [mug] }, { data: [vase], next: null }, { data: [publicMug] }, { data: [publicMug] })
+  await loadProducts(true)
+  await wait(0)
+
+  accessToken.value = 'revoked'
+  await loadProducts(false)
+  t.strictSame([listActive(), listArchived(), isArchiveLoaded.value], [[publicMug], [archivedVase], true])
+
+  accessToken.value = null
+  await loadProducts(false)
+  t.strictSame([listActive(), listArchived(), isArchiveLoaded.value], [[publicMug], [], false])
 })
 
 t.test('an older server is asked for its lists, until it has been upgraded', async t => {
