@@ -168,7 +168,12 @@ t.test('a tab whose token was rejected keeps the archive until the user continue
   await wait(0)
 
   accessToken.value = 'revoked'
+  t.teardown(() => {
+    accessToken.value = null
+  })
   await loadProducts(false)
+  followProductEvent({ name: 'VASE', index: 11 })
+  await wait(1)
   t.strictSame([listActive(), listArchived(), isArchiveLoaded.value], [[publicMug], [archivedVase], true])
 
   accessToken.value = null
