@@ -414,7 +414,7 @@ t.test('after a sign-out, the editor stays open, and still knows the archived SK
   await staffPage.goto(`${store.url}/shop#products/JUG`)
   await staffPage.getByRole('textbox', { name: 'Title' }).fill('Milk jug')
 
-  // A sale makes the tab notice that its token is gone. Once it shows the sale, it has loaded the products as a guest.
+  // A sale makes the tab notice the sign-out. The stock shows 9 only after the tab has reloaded as a guest.
   await store.requestOrThrow('DELETE', '/tokens/potter')
   await store.requestOrThrow('POST', '/orders', { name: 'JUG', quantity: 1 })
   await staffPage.getByRole('heading', { name: 'You’ve been signed out' }).waitFor()

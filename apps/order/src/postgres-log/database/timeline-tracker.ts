@@ -6,8 +6,8 @@ type Server = Pick<PostgresSession, 'timeline' | 'systemId'>
  * Recognizes an outdated primary by its PostgreSQL timeline, which goes up with each failover to a standby.
  *
  * `pg_upgrade` starts again at timeline 1, with a new system identifier. After an upgrade at timeline 5, a server with
- * the new identifier can be current at timeline 1. A server with another or an unknown identifier may predate the
- * upgrade, and counts as outdated below timeline 5.
+ * the new identifier can be current at timeline 1. A server whose identifier is different or unknown may predate
+ * the upgrade, and counts as outdated below timeline 5.
  */
 export class TimelineTracker {
   #systemId: string | null = null
