@@ -74,6 +74,23 @@ t.test('the event streams close for printing, and a slip takes one sheet from a 
   t.ok((await page.locator('.slip').first().boundingBox()).height < letterHeightPx)
 })
 
+t.test("a response that was read to its end doesn't show as canceled", async t => {
+  const page = await openAdmin(t, 'products')
+  const outcomes: string[] = []
+  const record = (request: Request) => request.method() === 'PUT' && outcomes.push(request.failure()?.errorText ?? 'ok')
+  page.on('requestfinished', record).on('requestfailed', record)
+
+  // The fault is a race, which one save would often win.
+  const saveCount = 30
+  const price = page.getByLabel('Price of').first()
+  for (let count = 1; count <= saveCount; count++) {
+    await price.fill(`20.${count + 10}`)
+    await price.press('Enter')
+    await waitFor('the request to end', () => outcomes.length === count)
+  }
+  t.strictSame(outcomes, Array(saveCount).fill('ok'))
+})
+
 t.test('a launch date without a time is an error, and Discard clears it', async t => {
   for (const view of ['settings/store', `products/${name}`]) {
     const page = await openAdmin(t, view)

@@ -268,10 +268,9 @@ t.test('a row doesn’t say “Saved.” while one of its fields is unsaved', as
   await goTo('products')
   await owner.getByLabel('Stock of Fox shirt, M').fill('12x')
   await owner.getByLabel('Price of Fox shirt, M').fill('26')
-  const saved = owner.waitForResponse(response => response.request().method() === 'PUT')
+  const saved = owner.waitForEvent('requestfinished', request => request.method() === 'PUT')
   await owner.getByLabel('Price of Fox shirt, M').press('Enter')
-  const saveResponse = await saved
-  await saveResponse.finished()
+  await saved
   await owner.evaluate('new Promise(requestAnimationFrame)')
   t.match(await getRow('Fox shirt').getByRole('status').textContent(), 'Not saved. Type a whole number.')
 

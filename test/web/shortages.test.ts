@@ -122,9 +122,11 @@ t.test("a count that is rejected after someone else's stays in its dialog, and c
   await page.route('**/Urn/stock', route => shop.countStock('Urn', 1).then(() => route.continue()), { times: 1 })
 
   await page.getByLabel('How many do you have').fill('9')
-  const nextLookup = page.waitForRequest('**/Urn/stock').then(() => page.waitForResponse('**/products/Urn'))
+  const nextLookup = page
+    .waitForRequest('**/Urn/stock')
+    .then(() => page.waitForEvent('requestfinished', request => request.url().endsWith('/products/Urn')))
   await press(page, 'Save count')
-  await (await nextLookup).finished()
+  await nextLookup
   await page.getByRole('dialog').getByText('Someone else changed this.').waitFor()
   t.equal(await page.getByLabel('How many do you have').inputValue(), '9')
   t.hasStrict(await readProduct('Urn'), { onShelf: 1 })
