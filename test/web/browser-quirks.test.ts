@@ -80,7 +80,7 @@ t.test("a response that was read to its end doesn't show as canceled", async t =
   const record = (request: Request) => request.method() === 'PUT' && outcomes.push(request.failure()?.errorText ?? 'ok')
   page.on('requestfinished', record).on('requestfailed', record)
 
-  // The fault is a race, which one save would often win.
+  // Chromium misreports only some requests, so one save isn't enough.
   const saveCount = 30
   const price = page.getByLabel('Price of').first()
   for (let count = 1; count <= saveCount; count++) {
