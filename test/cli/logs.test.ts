@@ -2,7 +2,8 @@ import t from 'tap'
 import { TestShop } from '../support/test-shop.ts'
 import { waitFor } from '../support/wait.ts'
 
-const readLeader = async (shop: TestShop) => JSON.parse((await shop.run('status', '--json')).stdout).leader
+const readLeader = (shop: TestShop) =>
+  waitFor('a leader', async () => JSON.parse((await shop.run('status', '--json')).stdout).leader)
 
 t.test('the logs tell who died, who was elected, and when the old leader had caught up', async t => {
   const shop = new TestShop(t)

@@ -109,6 +109,7 @@ t.test('orders survive a copy of the data directory, and stopping leaves no proc
   const { data: order } = await fetchJSON<{ data: Order }>(`${url}/orders`, { name: 'Tux', quantity: 1, type: 'buy' })
   t.hasStrict(order, { number: 1, name: 'Tux', type: 'buy', quantity: 1 })
 
+  await waitFor('every process is up', async () => (await fetchStatus()).processes.every(({ state }) => state === 'up'))
   const { processes } = await fetchStatus()
   t.ok(processes.length === 5 && processes.every(({ pid, state }) => state === 'up' && isAlive(pid)))
   t.match(readFileSync(`/proc/${first.pid}/status`, 'latin1'), /^Umask:\t0077$/m, 'new files are private')

@@ -236,14 +236,22 @@ async function runPostgresTests(): Promise<void> {
         return (await fetch(`${cluster.url}/orders`, { method: 'POST', headers, body })).status
       }
 
-      const fetchTerm = async () => (await cluster.status()).processes[0]?.term as number
+      // The status has no term for a replica that is still starting or is slow to respond.
+      const fetchTerm = () =>
+        waitFor("the leader's term", async () => {
+          const { leader, processes } = await cluster.status()
+          return processes.find(({ name }) => name === leader)?.term
+        })
+
       const initialTerm = await fetchTerm()
       spawnSync('dd', ['if=/dev/zero', `of=${join(disk, 'filler')}`, 'bs=4k'])
       await waitFor('orders are rejected', async () => (await placeOrder()) === 503)
 
       const cause = 'the database disk is full: nothing can be stored until space is freed'
       t.equal(await fetchReadinessError(cluster), cause)
-      t.match(formatSupervisorStatus(await cluster.status()), cause)
+      await waitFor('the status shows the cause', async () =>
+        formatSupervisorStatus(await cluster.status()).includes(cause),
+      )
       t.strictSame(new Set(await Promise.all(Array.from({ length: 100 }, placeOrder))), new Set([503]))
       t.equal(await fetchTerm(), initialTerm)
 
