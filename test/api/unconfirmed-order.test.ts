@@ -8,7 +8,7 @@ t.test("a retry with the key from a 503's message doesn't buy twice", async t =>
   const { name } = await shop.addProduct({ quantity: 10 })
   const order = { name, quantity: 1 }
 
-  const leader = await waitFor('a leader', async () => JSON.parse((await shop.run('status', '--json')).stdout).leader)
+  const leader = await shop.waitForLeader()
   const followers = ['order-1', 'order-2', 'order-3'].filter(replica => replica !== leader)
   for (const follower of followers) await shop.runOrThrow('pause', follower)
   const { error } = await shop.request('POST', '/orders', order)

@@ -2,16 +2,13 @@ import t from 'tap'
 import { TestShop } from '../support/test-shop.ts'
 import { waitFor } from '../support/wait.ts'
 
-const readLeader = (shop: TestShop) =>
-  waitFor('a leader', async () => JSON.parse((await shop.run('status', '--json')).stdout).leader)
-
 t.test('the logs tell who died, who was elected, and when the old leader had caught up', async t => {
   const shop = new TestShop(t)
   await shop.up()
-  const oldLeader = await readLeader(shop)
+  const oldLeader = await shop.waitForLeader()
   await shop.runOrThrow('kill', 'leader')
   await shop.request('POST', '/orders', { name: 'Tux', quantity: 1 }, { 'x-request-id': 'an-order' })
-  const newLeader = await readLeader(shop)
+  const newLeader = await shop.waitForLeader()
   await waitFor('the old leader has caught up', () => /SIGKILL.*caught up/s.test(shop.readLog(oldLeader)))
 
   const logs = await shop.runOrThrow('logs')

@@ -224,6 +224,11 @@ export class TestShop {
     return response?.status === 200
   }
 
+  /** Returns the leader's name. */
+  waitForLeader(): Promise<string> {
+    return waitFor('a leader', async () => JSON.parse(await this.runOrThrow('status', '--json')).leader)
+  }
+
   /** Adds a product for one scenario. Returns its name, its title, and a cart with one of it. */
   async addProduct({ name = `LP-${this.#productCount + 1}`, price = 29, quantity = 1 } = {}) {
     const title = `Album ${++this.#productCount}`
