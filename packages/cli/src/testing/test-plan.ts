@@ -71,7 +71,12 @@ const quickFiles = [
 ]
 
 /** These tests are quick too, but the AWS tools take long to install. Without them, they're in the slow tier. */
-const quickAwsFiles = ['infra/test/template.test.ts', 'infra/test/commands.test.ts', 'infra/test/sign-in.test.ts']
+const quickAwsFiles = [
+  'infra/test/template.test.ts',
+  'infra/test/cdk-app.test.ts',
+  'infra/test/commands.test.ts',
+  'infra/test/sign-in.test.ts',
+]
 
 /** Patterns of the slow test files, the slowest first. */
 const slowFilePatterns = [
