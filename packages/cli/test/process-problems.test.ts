@@ -1,3 +1,5 @@
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { bazaarCommand, type ProcessStatus, type SupervisorStatus } from '@bazaar/cluster'
 import t from 'tap'
 import { formatSupervisorStatus } from '../src/commands/status.ts'
@@ -84,4 +86,16 @@ t.test('commands ask for the frontend before they send it a request', async t =>
 
   states.push('down')
   await withShopConnection(shop.data, async ({ status }) => void t.hasStrict(status.processes, [{ state: 'up' }]))
+})
+
+t.test("a command doesn't replace a token file that is being copied", async t => {
+  const { data } = await startFakeShop(t)
+  const tokenPath = join(data, 'admin-token')
+  process.env.ADMIN_TOKEN = ''
+  writeFileSync(tokenPath, '')
+
+  const renewCommand = `${bazaarCommand} token renew admin --data ${data}`
+  const message = `${tokenPath} is empty; put the owner's token in it, or run: ${renewCommand}`
+  t.equal(await withShopConnection(data, async () => {}).catch(error => error.message), message)
+  t.equal(readFileSync(tokenPath, 'utf8'), '')
 })

@@ -6,6 +6,7 @@ export {
   listReplicaDirectories,
   nodeFilePath,
   prepareDataDirectory,
+  readStoredAdminToken,
   readStoredReplicaCount,
   replicaLogPath,
   resolveOrderAccess,

@@ -2,8 +2,10 @@ import { BazaarClient, RetryingRequester } from '@bazaar/client'
 import {
   ClusterError,
   connectCluster,
-  getOrCreateAdminToken,
+  formatShopCommand,
   hasShopData,
+  readStoredAdminToken,
+  rotateAdminToken,
   type SupervisorStatus,
 } from '@bazaar/cluster'
 import { BazaarError, pollUntil, type ShopTimeZone } from '@bazaar/contract'
@@ -30,7 +32,7 @@ export async function withShopConnection(
 ): Promise<void> {
   const dataDirectory = enterDataDirectory(dataPath)
   const status = await waitForFrontend(connectCluster(dataDirectory))
-  const token = process.env.ADMIN_TOKEN || (await getOrCreateAdminToken(dataDirectory))
+  const token = process.env.ADMIN_TOKEN || (await getOwnerToken(dataDirectory))
   const requester = new RetryingRequester(status.url, { token, timeoutMs: retryTimeoutMs })
 
   try {
@@ -38,6 +40,16 @@ export async function withShopConnection(
   } finally {
     await requester.close()
   }
+}
+
+/** An empty file may be one that `cp` is about to fill. Replacing it would lose the copied token. */
+async function getOwnerToken(dataDirectory: string): Promise<string> {
+  const token = readStoredAdminToken(dataDirectory)
+  if (token !== '') return token ?? rotateAdminToken(dataDirectory)
+
+  const path = localFilePath(dataDirectory, 'ownerToken')
+  const renewCommand = formatShopCommand(dataDirectory, 'token renew admin')
+  throw new ClusterError('TOKEN_UNUSABLE', `${path} is empty; put the owner's token in it, or run: ${renewCommand}`)
 }
 
 /** Keeps a mistyped directory from looking like an empty shop. Tokens and webhooks can exist before the first start. */

@@ -4,7 +4,7 @@ import {
   type ClusterSettings,
   describeService,
   formatShopCommand,
-  getOrCreateAdminToken,
+  readStoredAdminToken,
 } from '@bazaar/cluster'
 import { maxGracePeriodSeconds, pollUntil } from '@bazaar/contract'
 import type { SkippedProduct } from '@bazaar/products'
@@ -88,7 +88,7 @@ async function printShopBanner(cluster: Cluster, options: BannerOptions): Promis
   const tokenExpression = formatTokenExpression(cluster.data, isTokenFromEnv)
 
   // The file is read again, because another node may have renewed the token while this one was waiting.
-  const adminToken = options.adminToken || (await getOrCreateAdminToken(cluster.data))
+  const adminToken = options.adminToken || readStoredAdminToken(cluster.data) || cluster.adminToken
   const productName = await fetchFirstProductName(url, adminToken)
   const summary = await pollUntil(() => fetchShopSummary(url, summaryTimeoutMs), summaryTimeoutMs)
   const { hasStore = false, orders = cluster.orders, isPaused = false } = summary ?? {}

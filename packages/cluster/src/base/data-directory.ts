@@ -130,11 +130,18 @@ function readReplicaCount(path: string): number | null {
   }
 }
 
-/** Returns the token in the `admin-token` file. If there is none, stores `initialToken` or a random token. */
-export async function getOrCreateAdminToken(dataDir: string, initialToken?: string): Promise<string> {
+/** Returns the token in the `admin-token` file, which may be empty. Null if there is no such file. */
+export function readStoredAdminToken(dataDir: string): string | null {
   const path = join(dataDir, 'admin-token')
-  const storedToken = pathExists(path) ? readAdminToken(path) : ''
-  return storedToken === '' ? rotateAdminToken(dataDir, initialToken) : storedToken
+  return pathExists(path) ? readAdminToken(path) : null
+}
+
+/**
+ * Returns the token in the `admin-token` file. If there is none, stores `initialToken` or a random token. This is for
+ * a shop that is starting: in a running one, an empty file may be one that `cp` is about to fill.
+ */
+export async function getOrCreateAdminToken(dataDir: string, initialToken?: string): Promise<string> {
+  return readStoredAdminToken(dataDir) || rotateAdminToken(dataDir, initialToken)
 }
 
 /** Replaces the admin token. Within a second, a running shop accepts only the new token. */

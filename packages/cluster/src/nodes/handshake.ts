@@ -4,9 +4,9 @@ import { buffer } from 'node:stream/consumers'
 import { createSerialQueue } from '@bazaar/contract'
 import { pathExists, readOrderAccessRequest, saveOrderAccessRequest, writeFileAtomic } from '@bazaar/data-directory'
 import {
-  getOrCreateAdminToken,
   listReplicaDirectories,
   nodeFilePath,
+  readStoredAdminToken,
   replicaLogPath,
   seedProductsPath,
 } from '../base/data-directory.ts'
@@ -66,7 +66,7 @@ export function createHandshake(dataDir: string, nodes: ClusterNodes, settings: 
     const options = getSharedOptions(dataDir, settings)
     const origin =
       readJsonOrEmpty(nodeFilePath(dataDir)).origin ?? (findNonEmptyLog(dataDir) === undefined ? null : 'new')
-    const tokenHash = hash('sha256', settings.adminToken || (await getOrCreateAdminToken(dataDir)))
+    const tokenHash = hash('sha256', settings.adminToken || (readStoredAdminToken(dataDir) ?? ''))
 
     return { machine: nodes.local.name, run: runId, options, tokenDigest: tokenHash, origin, hasRecords: true }
   }

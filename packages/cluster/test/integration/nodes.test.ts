@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { connect, createServer, type Socket } from 'node:net'
 import { dirname, join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
@@ -196,6 +196,19 @@ t.test("nodes with different settings don't link, and both report why", async t 
     t.notMatch(a.notices.join(), /secret|is linked/)
     for (const { links } of [a, b]) links.close()
   }
+})
+
+t.test('a node leaves its token file alone while it is being copied, and then links with the copied token', async t => {
+  const machines = await createNodeList()
+  const a = await startNode(t, { machines, machine: 'a', adminToken: '' }, { 'admin-token': 'renewed\n' })
+  const b = await startNode(t, { machines, machine: 'b', adminToken: '' }, { 'admin-token': '' })
+  const tokenPath = join(b.data, 'admin-token')
+
+  await b.waitForNotice(/a has a different admin token/)
+  t.equal(readFileSync(tokenPath, 'utf8'), '')
+
+  writeFileSync(tokenPath, 'renewed\n')
+  await Promise.all([a.waitForNotice(/b is linked/), b.waitForNotice(/a is linked/)])
 })
 
 t.test('nodes with different node lists both report the mismatch', async t => {
