@@ -37,6 +37,16 @@ t.test("status doesn't advise starting the processes of an unreachable node", as
   t.strictSame(listProblems({ ...status, machines }), ['node b is not responding'])
 })
 
+t.test("status still names the local processes of a node that the others can't reach", async t => {
+  const status = createStatus({ name: 'catalog-1', state: 'down', machine: 'a' })
+  const machines = [{ name: 'a', trouble: 'is unreachable from node b' }]
+
+  t.strictSame(listProblems({ ...status, machine: 'a', machines }), [
+    `catalog-1 is down; start it with: ${bazaarCommand} start catalog-1 --data /d`,
+    'node a is unreachable from node b',
+  ])
+})
+
 t.test("status says on which node a crashing process's log is", async t => {
   const crashing = { state: 'down', trouble: 'keeps crashing' } as const
   const status = createStatus(

@@ -19,6 +19,9 @@ const tlsOptions = { minVersion: 'TLSv1.3', ciphers: 'TLS_AES_128_GCM_SHA256' } 
 const connectTimeoutMs = 4 * maxRoundTripMs
 const reconnectDelayMs = 200
 
+/** How long a running peer may take to connect: one attempt that began too early and times out, and then the next. */
+export const peerConnectGraceMs = 2 * connectTimeoutMs + reconnectDelayMs
+
 /** How many incoming connections may be in the TLS handshake at once. Beyond that, the oldest one is closed. */
 const maxPendingHandshakes = 64
 
@@ -53,6 +56,8 @@ export class NodeLinks {
   readonly #runIds = new Map<string, string>()
   /** The incoming connection of each node whose handshake was accepted. */
   readonly #incomingSessions = new Map<string, Http2Session>()
+  /** For each node, when this node last linked to it or lost its incoming connection, by `performance.now()`. */
+  readonly #expectedSinceMs = new Map<string, number>()
   /** The local socket that carries each node's Raft messages to this node's replica. */
   readonly #raftSockets = new WeakMap<Http2Session, Socket>()
   /** The notices that were already shown, so that they aren't repeated. Cleared when a node connects. */
@@ -75,6 +80,25 @@ export class NodeLinks {
 
   close(): void {
     this.#closed.abort()
+  }
+
+  /**
+   * Names the peers that this node reaches, but that don't connect to it, as behind a firewall. Such a node can still
+   * forward orders, but its replica gets no entries. Null if there are none.
+   */
+  describeMissingPeers(nowMs = performance.now()): string | null {
+    const names = this.#deps.nodes.all.map(({ name }) => name).filter(name => this.#isMissing(name, nowMs))
+    if (names.length === 0) return null
+
+    const { host, port } = this.#deps.nodes.local
+    const peers = `${names.length === 1 ? 'node' : 'nodes'} ${new Intl.ListFormat('en').format(names)}`
+    return `is unreachable from ${peers}; check that ${host}:${port} is its address, and that no firewall blocks it`
+  }
+
+  #isMissing(name: string, nowMs: number): boolean {
+    const isConnected = this.#incomingSessions.has(name)
+    const waitedMs = nowMs - (this.#expectedSinceMs.get(name) ?? nowMs)
+    return this.#runIds.has(name) && !isConnected && waitedMs > peerConnectGraceMs
   }
 
   async #listen(): Promise<void> {
@@ -137,14 +161,26 @@ export class NodeLinks {
     const rejection = mismatch ?? (isDuplicate ? 'is running twice: the second instance was rejected' : null)
 
     if (rejection === null) {
-      this.#incomingSessions.get(peer.machine)?.destroy()
-      this.#incomingSessions.set(peer.machine, session)
+      this.#setIncomingSession(peer.machine, session)
     } else {
       this.#notify(peer.machine, rejection)
     }
 
     const greeting = JSON.stringify(await handshake.createMessage())
     stream.respond({ ':status': rejection === null ? 200 : 409, greeting }, { endStream: true })
+  }
+
+  #setIncomingSession(name: string, session: Http2Session): void {
+    // The peer may have given up while its handshake was being checked.
+    if (session.destroyed) return
+
+    this.#incomingSessions.get(name)?.destroy()
+    this.#incomingSessions.set(name, session)
+    session.once('close', () => {
+      if (this.#incomingSessions.get(name) !== session) return
+      this.#incomingSessions.delete(name)
+      this.#expectedSinceMs.set(name, performance.now())
+    })
   }
 
   async #maintainLink(node: ClusterNode): Promise<void> {
@@ -211,6 +247,7 @@ export class NodeLinks {
     try {
       for (const name of getSocketNames(node)) await openProxy(name)
       this.#runIds.set(node.name, peer.run)
+      this.#expectedSinceMs.set(node.name, performance.now())
       this.disconnectReasons.delete(node.name)
       this.#shownNotices.clear()
       this.#notify(node.name, 'is linked')

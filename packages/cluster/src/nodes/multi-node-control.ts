@@ -9,11 +9,17 @@ import { fetchProcessStatus, type ProcessStatus, sendStatusRequest, statusTimeou
 import { listDrift, type NodeStatus } from './node-drift.ts'
 import type { ClusterNode, ClusterNodes } from './nodes.ts'
 
+/** What this node knows about its connections to the others. */
+interface LinkState {
+  readonly disconnectReasons: ReadonlyMap<string, string>
+  describeMissingPeers(): string | null
+}
+
 /** Controls the processes of all nodes through their supervisors. */
 export function createMultiNodeProcessGroup(
   dataDir: string,
   { local, all }: ClusterNodes,
-  disconnectReasons: ReadonlyMap<string, string>,
+  links: LinkState,
 ): ProcessGroup {
   const processNames = all.flatMap(({ number }) => getNodeProcessNames(number))
 
@@ -36,7 +42,8 @@ export function createMultiNodeProcessGroup(
       const statuses = await Promise.all(all.map(fetchNodeStatus))
       const machines = all.map(({ name }, index) => {
         const differs = listDrift(statuses[local.number - 1]?.digests, statuses[index]?.digests)
-        return { name, trouble: disconnectReasons.get(name) ?? null, ...(differs.length > 0 && { differs }) }
+        const trouble = name === local.name ? links.describeMissingPeers() : links.disconnectReasons.get(name)
+        return { name, trouble: trouble ?? null, ...(differs.length > 0 && { differs }) }
       })
 
       return { processes: statuses.flatMap(({ processes }) => processes), machine: local.name, machines }
@@ -44,7 +51,7 @@ export function createMultiNodeProcessGroup(
     async runAction(action, name, keepDown) {
       const node =
         all.find(({ number }) => getNodeProcessNames(number).includes(name)) ?? throwUnknownProcess(name, processNames)
-      const disconnectReason = disconnectReasons.get(node.name)
+      const disconnectReason = links.disconnectReasons.get(node.name)
       if (disconnectReason !== undefined) {
         throw new ClusterError('WRONG_STATE', `${name} is on node ${node.name}, which ${disconnectReason}`)
       }

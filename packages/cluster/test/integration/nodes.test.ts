@@ -16,8 +16,9 @@ import type { ClusterSettings } from '../../src/base/topology.ts'
 import { defaultClusterSettings } from '../../src/cluster.ts'
 import { withRestartLock } from '../../src/control/control-client.ts'
 import { startControlServer } from '../../src/control/control-server.ts'
-import { NodeLinks } from '../../src/machine-link.ts'
+import { NodeLinks, peerConnectGraceMs } from '../../src/machine-link.ts'
 import { assertDataDirectoryMatchesNode, createHandshake } from '../../src/nodes/handshake.ts'
+import { createMultiNodeProcessGroup } from '../../src/nodes/multi-node-control.ts'
 import { type ClusterNodes, resolveClusterNodes } from '../../src/nodes/nodes.ts'
 
 const root = createTempDirectory()
@@ -46,12 +47,20 @@ const createSettings = (overrides: Partial<ClusterSettings>) => ({
   ...overrides,
 })
 
-/** Starts the links of one node, without any shop processes. `files` are written to its data directory first. */
-async function startNode(t: Test, overrides: Partial<ClusterSettings>, files: Record<string, string> = {}) {
+/**
+ * Starts the links of one node, without any shop processes. `files` are written to its data directory first. With
+ * `hiddenPort`, the node listens where its peers don't look, which has the effect of a firewall.
+ */
+async function startNode(
+  t: Test,
+  { hiddenPort, ...overrides }: Partial<ClusterSettings> & { hiddenPort?: number },
+  files: Record<string, string> = {},
+) {
   const dataDir = createTempDirectory()
   for (const [name, text] of Object.entries(files)) write(join(dataDir, name), text)
   const settings = createSettings(overrides)
   const machines = resolveClusterNodes(settings) as ClusterNodes
+  machines.local.port = hiddenPort ?? machines.local.port
   const notices: string[] = []
   const handshake = createHandshake(dataDir, machines, settings)
   const links = new NodeLinks({
@@ -66,7 +75,7 @@ async function startNode(t: Test, overrides: Partial<ClusterSettings>, files: Re
   const waitForNotice = async (pattern: RegExp) =>
     t.ok(await waitFor(`${pattern}`, () => notices.some(line => pattern.test(line))), `${pattern} in ${notices}`)
 
-  return { data: dataDir, links, notices, waitForNotice, port: machines.local.port }
+  return { data: dataDir, links, nodes: machines, notices, waitForNotice, port: machines.local.port }
 }
 
 t.test('conflicting settings are rejected with a reason', async t => {
@@ -216,6 +225,43 @@ t.test('nodes with different node lists both report the mismatch', async t => {
   const a = await startNode(t, { machines, machine: 'a' })
   const b = await startNode(t, { machines: machines.with(1, `b=${await findFreeAddress()}`), machine: 'b' })
   await Promise.all([a.waitForNotice(/^node b has --machines a=/), b.waitForNotice(/^node a has --machines a=/)])
+})
+
+t.test("a node that its peers can't reach says so in its status, once they have had time to connect", async t => {
+  const machines = await createNodeList()
+  const a = await startNode(t, { machines, machine: 'a' })
+  const b = await startNode(t, { machines, machine: 'b' })
+  const beforeLinksMs = performance.now()
+  const c = await startNode(t, { machines, machine: 'c', hiddenPort: await findFreePort() })
+
+  const describeLater = () => c.links.describeMissingPeers(performance.now() + peerConnectGraceMs + 1)
+  const advice = `check that 127.0.0.1:${c.port} is its address, and that no firewall blocks it`
+  await Promise.all([c.waitForNotice(/a is linked/), c.waitForNotice(/b is linked/)])
+  t.equal(c.links.describeMissingPeers(beforeLinksMs + peerConnectGraceMs), null)
+
+  const links = { disconnectReasons: c.links.disconnectReasons, describeMissingPeers: describeLater }
+  t.strictSame((await createMultiNodeProcessGroup(c.data, c.nodes, links).status()).machines, [
+    { name: 'a', trouble: null },
+    { name: 'b', trouble: null },
+    { name: 'c', trouble: `is unreachable from nodes a and b; ${advice}` },
+  ])
+
+  b.links.close()
+  await c.waitForNotice(/b has stopped answering/)
+  t.equal(describeLater(), `is unreachable from node a; ${advice}`, "a peer that is down isn't expected to connect")
+
+  const sockets: Socket[] = []
+  const openedFirewall = createServer(socket => {
+    const target = connect(c.port, '127.0.0.1')
+    sockets.push(...[socket, target].map(side => side.on('error', () => {}).unref()))
+    socket.pipe(target).pipe(socket)
+  }).listen(a.nodes.all[2].port, '127.0.0.1')
+  await a.waitForNotice(/c is linked/)
+  t.equal(describeLater(), null)
+
+  openedFirewall.close()
+  for (const socket of sockets) socket.destroy()
+  t.equal(await waitFor('the lost connection', describeLater), `is unreachable from node a; ${advice}`)
 })
 
 async function startLinkedPair(t: Test, serve: (socket: Socket) => void) {
