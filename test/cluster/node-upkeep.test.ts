@@ -1,7 +1,7 @@
 import { cpSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { startThreeNodes, withQuorum } from '../support/store/topologies.ts'
+import { createThreeNodes, startThreeNodes, withQuorum } from '../support/store/topologies.ts'
 import { createTempDirectory } from '../support/temp-directory.ts'
 import { bearer, TestShop } from '../support/test-shop.ts'
 import { waitFor } from '../support/wait.ts'
@@ -80,6 +80,19 @@ t.test("the guide's commands to resize keep the last order and the owner's token
   await single.up()
   t.equal(single.adminToken, a.adminToken)
   t.hasStrict(await single.getOrder(number), { name: 'LP', quantity: 2 })
+})
+
+t.test("the first node that starts after a power failure doesn't advise copying its directory", async t => {
+  await Promise.all(servers.map(node => node.cutPower()))
+  await a.upInForeground()
+  await waitForOutput(a, /^ {2}stop: /m)
+
+  t.match(a.output, /^ {2}the shop opens once a majority of nodes are running/m)
+  t.notMatch(a.output, 'give each node a copy')
+
+  const [newNode] = await createThreeNodes(t, {})
+  await newNode.upInForeground()
+  await t.resolves(waitForOutput(newNode, /give each node a copy/), 'a node of a new cluster still does')
 })
 
 t.test("with two empty nodes, up and status point to the cluster's guide", async t => {

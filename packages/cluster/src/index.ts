@@ -33,6 +33,7 @@ export {
   sendProcessRequest,
 } from './control/status.ts'
 export { getRecoveryAdvice } from './control/wait-until-ready.ts'
+export { hasClusterEntries } from './nodes/handshake.ts'
 export { shareAdminToken } from './nodes/node-drift.ts'
 export { isCrashLooping } from './supervisor/crash-loop.ts'
 export type { ProcessState, SupervisorNotice } from './supervisor/managed-process.ts'

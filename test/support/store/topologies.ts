@@ -22,15 +22,7 @@ export interface Topology {
 }
 
 export async function startThreeNodes(t: Test, options: ShopOptions): Promise<Topology> {
-  const keyDirectory = createTempDirectory()
-  const keyFile = join(keyDirectory, 'cluster.key')
-  writeFileSync(keyFile, randomBytes(32).toString('hex'), { mode: 0o600 })
-
-  const names = ['a', 'b', 'c']
-  const addresses = await Promise.all(names.map(async name => `${name}=127.0.0.1:${await findFreePort()}`))
-  const clusterArgs = ['--cluster-key', keyFile, '--machines', addresses.join(',')]
-  const servers = names.map(name => createServer(t, options, [...clusterArgs, '--machine', name]))
-
+  const servers = await createThreeNodes(t, options)
   await Promise.all(servers.map(server => server.upInForeground()))
   for (const server of servers) await waitFor('every node to be ready', () => server.isReady())
 
@@ -42,6 +34,18 @@ export async function startThreeNodes(t: Test, options: ShopOptions): Promise<To
     })
 
   return { servers, findJobRunner }
+}
+
+/** Returns the nodes a, b, and c of a new cluster, without starting them. */
+export async function createThreeNodes(t: Test, options: ShopOptions): Promise<TestShop[]> {
+  const keyDirectory = createTempDirectory()
+  const keyFile = join(keyDirectory, 'cluster.key')
+  writeFileSync(keyFile, randomBytes(32).toString('hex'), { mode: 0o600 })
+
+  const names = ['a', 'b', 'c']
+  const addresses = await Promise.all(names.map(async name => `${name}=127.0.0.1:${await findFreePort()}`))
+  const clusterArgs = ['--cluster-key', keyFile, '--machines', addresses.join(',')]
+  return names.map(name => createServer(t, options, [...clusterArgs, '--machine', name]))
 }
 
 export async function startTwoServersOnPostgres(t: Test, options: ShopOptions): Promise<Topology> {

@@ -4,6 +4,7 @@ import {
   type ClusterSettings,
   describeService,
   formatShopCommand,
+  hasClusterEntries,
   readStoredAdminToken,
 } from '@bazaar/cluster'
 import { maxGracePeriodSeconds, pollUntil } from '@bazaar/contract'
@@ -43,7 +44,9 @@ export async function printStartupBanner(cluster: Cluster, options: BannerOption
   else if (standbyReason === null) await printShopBanner(cluster, options)
   else if (!isNode) console.log(`standby ${url}\n  ${standbyReason}`)
   else console.log(`waiting ${url}\n  ${standbyReason}\n  ${waitingHint}`)
-  if (waitingHint === majorityHint) console.log(`  ${moveHint}`)
+
+  // After a power failure, for example, the other nodes may have newer orders, which a copy would replace.
+  if (waitingHint === majorityHint && !(await hasClusterEntries(dataDirectory))) console.log(`  ${moveHint}`)
 
   const orderAccessWarning = await describeUnsharedOrderAccess(dataDirectory, standbyReason === null)
   if (orderAccessWarning !== null) console.log(`  note:  ${orderAccessWarning}`)

@@ -52,6 +52,13 @@ export function assertDataDirectoryMatchesNode(dataDir: string, nodes: ClusterNo
   }
 }
 
+/** Whether this node has stored entries as part of a cluster, beyond any that its data directory came with. */
+export async function hasClusterEntries(dataDir: string): Promise<boolean> {
+  const { origin } = readJsonOrEmpty(nodeFilePath(dataDir))
+  const tailHashes = await Promise.all(listNonEmptyLogs(dataDir).map(hashLogTail))
+  return tailHashes.some(tailHash => tailHash !== origin)
+}
+
 /** Checks that a shop's nodes have the same settings and data. Nodes that differ must not form a cluster. */
 export function createHandshake(dataDir: string, nodes: ClusterNodes, settings: ClusterSettings): Handshake {
   const runId = randomUUID()
@@ -65,7 +72,7 @@ export function createHandshake(dataDir: string, nodes: ClusterNodes, settings: 
   async function createMessage(): Promise<HandshakeMessage> {
     const options = getSharedOptions(dataDir, settings)
     const origin =
-      readJsonOrEmpty(nodeFilePath(dataDir)).origin ?? (findNonEmptyLog(dataDir) === undefined ? null : 'new')
+      readJsonOrEmpty(nodeFilePath(dataDir)).origin ?? (listNonEmptyLogs(dataDir).length === 0 ? null : 'new')
     const tokenHash = hash('sha256', settings.adminToken || (readStoredAdminToken(dataDir) ?? ''))
 
     return { machine: nodes.local.name, run: runId, options, tokenDigest: tokenHash, origin, hasRecords: true }
@@ -74,7 +81,7 @@ export function createHandshake(dataDir: string, nodes: ClusterNodes, settings: 
   async function claimDataDirectory(): Promise<void> {
     if (pathExists(nodeFilePath(dataDir))) return
 
-    const logPath = findNonEmptyLog(dataDir)
+    const [logPath] = listNonEmptyLogs(dataDir)
     await writeNodeFile(logPath === undefined ? null : await hashLogTail(logPath))
   }
 
@@ -152,9 +159,9 @@ function describeLocalNode({ local, all }: ClusterNodes): string {
   return `machine ${local.number} of ${all.length}`
 }
 
-function findNonEmptyLog(dataDir: string): string | undefined {
+function listNonEmptyLogs(dataDir: string): string[] {
   const paths = listReplicaDirectories(dataDir).map(name => replicaLogPath(dataDir, name))
-  return paths.find(path => pathExists(path) && statSync(path).size > 0)
+  return paths.filter(path => pathExists(path) && statSync(path).size > 0)
 }
 
 async function hashLogTail(path: string): Promise<string> {

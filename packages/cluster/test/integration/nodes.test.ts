@@ -17,7 +17,7 @@ import { defaultClusterSettings } from '../../src/cluster.ts'
 import { withRestartLock } from '../../src/control/control-client.ts'
 import { startControlServer } from '../../src/control/control-server.ts'
 import { NodeLinks, peerConnectGraceMs } from '../../src/machine-link.ts'
-import { assertDataDirectoryMatchesNode, createHandshake } from '../../src/nodes/handshake.ts'
+import { assertDataDirectoryMatchesNode, createHandshake, hasClusterEntries } from '../../src/nodes/handshake.ts'
 import { createMultiNodeProcessGroup } from '../../src/nodes/multi-node-control.ts'
 import { type ClusterNodes, resolveClusterNodes } from '../../src/nodes/nodes.ts'
 
@@ -125,6 +125,19 @@ t.test('a data directory belongs to one node, and may have an online store', asy
   await t.rejects(startNode(t, { machines, machine: 'a' }), /cannot listen as node a .*in use/, 'the same name twice')
   write(join(dataDir, 'store/settings.json'), '{"marks":["x"]}')
   t.doesNotThrow(() => assertDataDirectoryMatchesNode(dataDir, resolveAs('a')))
+})
+
+t.test("only entries that a node has stored since it joined count as a cluster's", async t => {
+  const machines = await createNodeList()
+  const empty = await startNode(t, { machines, machine: 'a' })
+  const copiedLogs = { 'order-1/log.jsonl': 'orders', 'order-2/log.jsonl': 'orders' }
+  const moved = await startNode(t, { machines: await createNodeList(), machine: 'b' }, copiedLogs)
+  const check = () => Promise.all([empty.data, moved.data].map(hasClusterEntries))
+  t.strictSame(await check(), [false, false])
+
+  write(join(empty.data, 'order-1/log.jsonl'), 'orders')
+  write(join(moved.data, 'order-2/log.jsonl'), 'orders, and newer orders')
+  t.strictSame(await check(), [true, true])
 })
 
 t.test('a node that hears from both peers during startup joins one shop and remembers it', async t => {
