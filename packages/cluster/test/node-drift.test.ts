@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import t, { type Test } from 'tap'
 import { createTempDirectory } from '../../../test/support/temp-directory.ts'
 import { startControlServer } from '../src/control/control-server.ts'
-import { createNodeControl, shareAdminToken } from '../src/nodes/node-drift.ts'
+import { createNodeControl, listDrift, shareAdminToken } from '../src/nodes/node-drift.ts'
 
 const token = 'n'.repeat(43)
 const olderNode = { status: async () => ({}) }
@@ -62,4 +62,16 @@ t.test('a stopped node says that it has reached no other', async t => {
   t.strictSame(await shareAdminToken(dataDir, token), [
     `this node isn't running; for each other node, copy ${dataDir}/admin-token from this node into its data directory`,
   ])
+})
+
+t.test("product files differ only if both nodes have one, and neither runs version 1.11's supervisor", async t => {
+  const getDigests = async (productFileDigest?: string) => (await createNode({ productFileDigest }).status()).digests
+  const local = await getDigests('one')
+  const peers = [local, await getDigests('two'), await getDigests(), { token: local.token, products: 'prices' }]
+
+  t.strictSame(
+    peers.map(peer => listDrift(local, peer)),
+    [[], ['products'], [], []],
+  )
+  t.notOk('products' in local, 'version 1.11 would compare this member with its own')
 })

@@ -97,8 +97,8 @@ export const upCommand = defineCommand({
 
     await withDataDirectory(options.data, async () => {
       await saveColumnMappings(enterDataDirectory(options.data), columnOverrides)
-      const { products = null, skippedProducts = [], notes = [] } = productFile ?? {}
-      await runShop({ ...options, isDemo, products, skippedProducts }, notes)
+      const { products = null, skippedProducts = [], notes = [], digest } = productFile ?? {}
+      await runShop({ ...options, isDemo, products, skippedProducts, productFileDigest: digest }, notes)
     })
   },
 })
@@ -148,7 +148,7 @@ function assertClassroomDirectory(dataDirectory: string): void {
 async function loadSeedProducts(
   source: string,
   options: ReadProductsOptions,
-): Promise<Pick<ProductFile, 'products' | 'skippedProducts' | 'notes'> | null> {
+): Promise<(Pick<ProductFile, 'products' | 'skippedProducts' | 'notes'> & { digest?: string }) | null> {
   if (source === '') return null
   if (source === 'none') return { products: [], skippedProducts: [], notes: [] }
 

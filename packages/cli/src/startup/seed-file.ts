@@ -1,11 +1,13 @@
 import { fork } from 'node:child_process'
+import { createHash } from 'node:crypto'
 import { once } from 'node:events'
 import { ClusterError } from '@bazaar/cluster'
-import type { ProductFile, ReadProductsOptions } from '@bazaar/products'
+import type { FileColumn, ProductFile, ReadProductsOptions } from '@bazaar/products'
 import { parseProductFile, readProductBytes } from '../products/product-file.ts'
 
 interface SeedFile extends Pick<ProductFile, 'products' | 'skippedProducts' | 'notes'> {
   hasListings: boolean
+  digest: string
 }
 
 interface ReadRequest {
@@ -45,14 +47,21 @@ export async function readSeedFile(path: string, options: ReadProductsOptions): 
 export function serveSeedFile(): void {
   process.on('message', async ({ bytes, path, options }: ReadRequest) => {
     const result: ReadResult = await parseProductFile(bytes, path, options).then(
-      ({ products, skippedProducts, notes, warnings, stockHint, listings }) => ({
+      ({ products, skippedProducts, notes, warnings, stockHint, listings, columns }) => ({
         products,
         skippedProducts,
         notes: [...notes, ...warnings.concat(stockHint ?? []).map(warning => `warning: ${warning}`)],
         hasListings: listings.length > 0,
+        digest: hashSeedFile(bytes, columns),
       }),
       (error: Error) => ({ problem: error.message }),
     )
     process.send?.(result)
   })
+}
+
+/** Covers the file and how its columns are read. The products won't do, because a sale's price depends on the day. */
+function hashSeedFile(bytes: Uint8Array, columns: readonly FileColumn[]): string {
+  const roles = columns.map(({ role }) => role)
+  return createHash('sha256').update(bytes).update(JSON.stringify(roles)).digest('hex')
 }

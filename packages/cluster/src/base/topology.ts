@@ -18,6 +18,8 @@ import { controlSocketName, seedProductsPath } from './data-directory.ts'
 export interface ClusterSettings extends Omit<SettingValues<typeof shopSettings>, 'products'> {
   /** The products from the owner's file, or null for the twelve sample products. */
   products: readonly SeedProduct[] | null
+  /** Identifies the file that `products` came from, so that cluster nodes can compare theirs. */
+  productFileDigest?: string | undefined
   /** Whether the admin lets the owner kill, pause, and start processes. */
   isDemo: boolean
   /** True for a classroom demo, in which students can kill replicas from their phones. */

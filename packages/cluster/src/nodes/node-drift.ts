@@ -14,15 +14,17 @@ import { type SupervisorStatus, sendProcessRequest } from '../control/status.ts'
 /** How long a node may take to save a new token, or to report which one it has. */
 const shareTimeoutMs = 5000
 
-/** `products` is missing on a node without a product file. */
-type NodeDigests = { token?: string; products?: string }
+/**
+ * `productFile` is missing on a node without a product file. Version 1.11 sends `products` instead, a hash of the
+ * prices on the day that it started, which can't be compared with it.
+ */
+type NodeDigests = { token?: string; productFile?: string | undefined }
 
 /** What a node reports to the other nodes. A supervisor before version 1.11 sends no digests. */
 export type NodeStatus = SupervisorStatus & { digests?: NodeDigests }
 
 /** Extends `control` for the socket that the other nodes reach: it reports the digests, and accepts a new token. */
 export function createNodeControl(control: ClusterControl, dataDir: string, settings: ClusterSettings): ServedControl {
-  const products = settings.products?.length ? hash('sha256', JSON.stringify(settings.products)) : undefined
   const enqueue = createSerialQueue()
 
   // An unreadable file shows up as a different token, instead of making the whole node look down.
@@ -32,7 +34,7 @@ export function createNodeControl(control: ClusterControl, dataDir: string, sett
     ...control,
     async status(): Promise<NodeStatus> {
       const token = hash('sha256', settings.adminToken || (await readTokenFile()).trim())
-      return { ...(await control.status()), digests: { token, products } }
+      return { ...(await control.status()), digests: { token, productFile: settings.productFileDigest } }
     },
     async setAdminToken(token) {
       if (settings.adminToken) throw new ClusterError('WRONG_STATE', 'this node uses ADMIN_TOKEN')
@@ -42,8 +44,9 @@ export function createNodeControl(control: ClusterControl, dataDir: string, sett
   }
 }
 
-export function listDrift(local: NodeDigests = {}, peer: NodeDigests = {}): (keyof NodeDigests)[] {
-  return (['token', 'products'] as const).filter(name => local[name] && peer[name] && local[name] !== peer[name])
+export function listDrift(local: NodeDigests = {}, peer: NodeDigests = {}): ('token' | 'products')[] {
+  const differs = (name: keyof NodeDigests) => local[name] && peer[name] && local[name] !== peer[name]
+  return [...(differs('token') ? ['token' as const] : []), ...(differs('productFile') ? ['products' as const] : [])]
 }
 
 /** Gives every node the token that this one has just saved. Returns advice for each node that may not have it. */
