@@ -63,6 +63,7 @@ export class FakeAccount {
 
     globalThis.fetch = async (url, options) => {
       const response = await this.respond(new URL(String(url)).pathname, { url, ...options })
+      if (response instanceof Response) return response
       return typeof response === 'object' ? Response.json(response) : new Response(null, { status: response ?? 503 })
     }
     for (const method of ['log', 'error'] as const) {

@@ -2,7 +2,7 @@ import type { CatalogStatus, ReplicaStatus } from '@bazaar/contract'
 
 const responseTimeoutMs = 5_000
 
-/** A replica or catalog in `GET /cluster`. Fields are missing if the process is down or runs an old release. */
+/** A replica or catalog in `GET /cluster`. Fields are missing if it's down or old, or if they need a token. */
 export type RemoteProcessStatus = { name: string; role: string; lag?: number } & Partial<
   Omit<ReplicaStatus & CatalogStatus, 'role'>
 >
@@ -11,6 +11,18 @@ export type RemoteProcessStatus = { name: string; role: string; lag?: number } &
 export async function fetchFromShop(url: string | null, path: string): Promise<Response | null> {
   if (url === null) return null
   return fetch(url + path, { signal: AbortSignal.timeout(responseTimeoutMs) }).catch(() => null)
+}
+
+/** Returns a failed response's status, and the shop's reason if there is one. Caddy's own errors have none. */
+export async function describeFailure(response: Response | null): Promise<string> {
+  if (response === null) return 'no response'
+
+  const body = (await response.json().catch(() => null)) as { error?: { message?: unknown } } | null
+  const reason = body?.error?.message
+  if (typeof reason !== 'string') return String(response.status)
+
+  // The response came over plain HTTP, so its control characters must not reach the terminal.
+  return `${response.status}: ${reason.replaceAll(/\p{Cc}+/gu, ' ')}`
 }
 
 export async function fetchRemoteClusterStatus(

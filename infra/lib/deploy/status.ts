@@ -2,7 +2,7 @@ import { printSignInLink } from '../sign-in-messages.ts'
 import { runBazaar } from './cdk.ts'
 import { type Deployment, requireInstance } from './deployment.ts'
 import { DeployError } from './error.ts'
-import { fetchFromShop, fetchRemoteClusterStatus, type RemoteProcessStatus } from './shop-api.ts'
+import { describeFailure, fetchFromShop, fetchRemoteClusterStatus, type RemoteProcessStatus } from './shop-api.ts'
 
 export async function printDeploymentStatus(deployment: Deployment): Promise<number> {
   const volumes = await deployment.aws.listDataVolumes(deployment.settings.stackName)
@@ -15,7 +15,7 @@ export async function printDeploymentStatus(deployment: Deployment): Promise<num
   console.log(`commit   ${commit}`)
 
   const readyResponse = await fetchFromShop(instance.httpUrl, '/ready')
-  const readiness = readyResponse?.ok === true ? 'is ready' : `is not ready (${readyResponse?.status ?? 'no response'})`
+  const readiness = readyResponse?.ok === true ? 'is ready' : `is not ready (${await describeFailure(readyResponse)})`
   console.log(`shop     ${instance.url === null ? 'has no IP address' : `${instance.url} ${readiness}`}`)
 
   const { replicas, catalogs } = await fetchRemoteClusterStatus(instance.httpUrl)
@@ -32,8 +32,15 @@ export async function printDeploymentStatus(deployment: Deployment): Promise<num
 
 function formatProcessStatus({ name, role, commitIndex, appliedIndex, lag, rssMiB }: RemoteProcessStatus): string {
   if (role === 'down') return `${name.padEnd(11)} down`
-  const memory = rssMiB === undefined ? '' : `, ${Math.round(rssMiB)} MiB`
-  return `${name.padEnd(11)} ${role.padEnd(9)} at ${commitIndex ?? appliedIndex}, ${lag} behind${memory}`
+
+  // If orders need a token, the shop leaves out the log's position, which would reveal how many orders it has.
+  const position = commitIndex ?? appliedIndex
+  const details = [
+    ...(position === undefined ? [] : [`at ${position}`]),
+    ...(lag === undefined ? [] : [`${lag} behind`]),
+    ...(rssMiB === undefined ? [] : [`${Math.round(rssMiB)} MiB`]),
+  ]
+  return `${name.padEnd(11)} ${role.padEnd(9)} ${details.join(', ')}`.trimEnd()
 }
 
 export async function printInstanceLogs(deployment: Deployment, lines: number): Promise<number> {
