@@ -3,8 +3,16 @@ import { projectRoot, runProgram } from '@bazaar/terminal'
 import type { Deployment } from './deployment.ts'
 import { DeployError } from './error.ts'
 
+/** How long the shop may take to be ready after CloudFormation finishes. Matches the installer's `ready_timeout`. */
+const readyTimeout = '180s'
+
 export function runBazaar(...args: string[]): Promise<number> {
   return runProgram(process.execPath, [join(projectRoot, 'packages/cli/src/main.ts'), ...args])
+}
+
+/** Waits for the shop, and prints the result. */
+export async function isShopReady(url: string): Promise<boolean> {
+  return (await runBazaar('deploy', 'check', '--url', url, '--wait', readyTimeout)) === 0
 }
 
 export async function runCdk(
