@@ -14,7 +14,7 @@ import { proxyAddress, proxyPorts } from './service-options.ts'
 import { buildCommandAsUser } from './service-user.ts'
 import { isUnitActive, startUnit } from './unit-state.ts'
 
-const caddyfilePath = '/etc/caddy/Caddyfile'
+export const caddyfilePath = '/etc/caddy/Caddyfile'
 const sitePath = '/etc/caddy/bazaar.caddy'
 
 /** Where Caddy keeps the root certificate of its own certificate authority. */
