@@ -35,7 +35,7 @@ export {
 export { getRecoveryAdvice } from './control/wait-until-ready.ts'
 export { hasClusterEntries } from './nodes/handshake.ts'
 export { shareAdminToken } from './nodes/node-drift.ts'
-export { isCrashLooping } from './supervisor/crash-loop.ts'
+export { isCrashLooping, recoveredUptimeMs } from './supervisor/crash-loop.ts'
 export type { ProcessState, SupervisorNotice } from './supervisor/managed-process.ts'
 export { maxLogFileBytes } from './supervisor/process-output.ts'
 export { readProcStat } from './supervisor/startup-timeout.ts'
@@ -53,6 +53,7 @@ export { readUnitProperty, runSystemctl } from './systemd/systemctl.ts'
 export {
   type DeployedUnits,
   frontendSocketUnit,
+  getUnitName,
   readDeployedUnits,
   readIfPermitted,
   readServiceUnit,

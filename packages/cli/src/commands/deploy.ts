@@ -1,7 +1,7 @@
 import { statSync } from 'node:fs'
 import { join } from 'node:path'
 import { FrontendClient } from '@bazaar/client'
-import { getOrCreateAdminToken, replicaLogPath } from '@bazaar/cluster'
+import { getOrCreateAdminToken, readDeployedUnits, replicaLogPath } from '@bazaar/cluster'
 import { pollUntil, redactUrl } from '@bazaar/contract'
 import {
   defineCommand,
@@ -13,6 +13,7 @@ import {
   runProgram,
   stringOption,
 } from '@bazaar/terminal'
+import { CrashWatch } from '../systemd/crash-watch.ts'
 import { deployHelpText, parseDeployOptions } from './deploy-options.ts'
 import { deployUnitsCommand } from './deploy-units.ts'
 import { installOptionalTools } from './install.ts'
@@ -62,8 +63,16 @@ export const deployCheckCommand = defineCommand({
     const token = dataDirectory === undefined ? null : await getOrCreateAdminToken(dataDirectory)
     const shop = new FrontendClient(url)
 
+    const units = dataDirectory === undefined ? null : readDeployedUnits(dataDirectory)
+    const crashWatch = units === null ? null : new CrashWatch(units)
+    const isReady = async (): Promise<boolean> => {
+      if (await shop.isReady()) return true
+      crashWatch?.assertShopCanOpen()
+      return false
+    }
+
     try {
-      await waitUntilReady(shop, url, () => Math.min(waitMs + estimateReplayMs(dataDirectory), maxWaitMs))
+      await waitUntilReady(isReady, url, () => Math.min(waitMs + estimateReplayMs(dataDirectory), maxWaitMs))
       console.log(await runSmokeTest(shop, token))
       process.exitCode = exitCodes.ok
     } catch (error) {
@@ -76,11 +85,11 @@ export const deployCheckCommand = defineCommand({
 })
 
 /** The timeout is recomputed whenever it runs out, because the log may still be downloading from the database. */
-async function waitUntilReady(shop: FrontendClient, url: string, getTimeoutMs: () => number): Promise<void> {
+async function waitUntilReady(isReady: () => Promise<boolean>, url: string, getTimeoutMs: () => number): Promise<void> {
   let waitedMs = 0
   let timeoutMs = getTimeoutMs()
 
-  while ((await pollUntil(() => shop.isReady(), timeoutMs - waitedMs)) === null) {
+  while ((await pollUntil(isReady, timeoutMs - waitedMs)) === null) {
     waitedMs = timeoutMs
     timeoutMs = getTimeoutMs()
     if (timeoutMs <= waitedMs) throw new Error(`not ready after ${waitedMs / 1000} s (GET ${redactUrl(url)}/ready)`)
