@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import type { Test } from 'tap'
 import { assertShape } from '../support/assert-shape.ts'
 import type { BaseImage } from '../support/deploy/base-image.ts'
-import { crashCaddy } from '../support/deploy/crash-caddy.ts'
+import { crashCaddy, followCaddyAdvice } from '../support/deploy/crash-caddy.ts'
 import { mockAwsUrl, privateRepositoryUrl } from '../support/deploy/mock-aws-config.ts'
 import { MockEc2Instance, signalUrl } from '../support/deploy/mock-ec2-instance.ts'
 import { TestRepository } from '../support/deploy/repository.ts'
@@ -15,7 +15,7 @@ import { S3Server, s3SkipReason } from '../support/s3-server.ts'
 import { isSoak, skipUnlessSoak } from '../support/soak.ts'
 import { waitFor } from '../support/wait.ts'
 import { AwsWalkthrough } from './aws-walkthrough.ts'
-import { testCommands, testHeldPort, testLostLog, testStoppedShop } from './instance-commands.ts'
+import { testCommands, testCrashingReplicas, testHeldPort, testLostLog, testStoppedShop } from './instance-commands.ts'
 
 /** Speed goals. Only a soak checks them, because it runs this test by itself. */
 const firstBootGoalMs = 90_000
@@ -337,6 +337,19 @@ export async function testEc2Instance(t: Test, image: BaseImage, directory: stri
       (await instance.exec('systemctl', 'show', '--value', '--property=UnitFileState', 'caddy')).trim(),
       'disabled',
     )
+  })
+
+  await step('`status` says when Caddy is down, and how to start it', async t => {
+    if (!image.hasCaddy) return void t.pass('Caddy', { skip: 'needs a Caddy package' })
+
+    const runAsRoot = (commandLine: string) => instance.exec('sh', '-c', commandLine)
+    await followCaddyAdvice(t, runAsRoot, () => runAsRoot('bazaar status'))
+    await waitUntilReady()
+  })
+
+  await step('the check of a deployment gives up on crashing replicas only if they are the majority', async t => {
+    await testCrashingReplicas(t, instance)
+    t.strictSame(await fetchPlacedOrders(), placedOrders)
   })
 
   await step('if the repository is unreachable, the deployment fails, and the previous commit sells', async t => {

@@ -188,3 +188,27 @@ export async function testLostLog(t: Test, instance: MockEc2Instance): Promise<v
   assertShape(t, await paste(advice.replace('BACKUP', '/root/last.copy')), { status: 0, output: /restored \d+ orders/ })
   await waitUntilReady()
 }
+
+/** Runs the installer's last check on real units, whose crashes it reads from the journal. */
+export async function testCrashingReplicas(t: Test, instance: MockEc2Instance): Promise<void> {
+  const { run, waitUntilReady } = createShell(instance)
+  const check = () => run('bazaar deploy check --url http://127.0.0.1 --wait 180s')
+  const breakReplica = (id: number) =>
+    run(String.raw`
+      printf '[Service]\nExecStart=\nExecStart=/bin/false\n' |
+        install -D /dev/stdin /run/systemd/system/bazaar-order-${id}.service.d/broken.conf
+      systemctl daemon-reload; ${stop}; ${start}`)
+
+  await breakReplica(1)
+  assertShape(t, await check(), { status: 0, output: /^ready, with \d+ products, and accepting writes\n$/ })
+
+  await breakReplica(2)
+  t.strictSame(await check(), {
+    status: 1,
+    output: 'bazaar: http://127.0.0.1: not ready, because order-1, order-2 keep crashing\n',
+  })
+
+  await run(`${stop}; rm -r /run/systemd/system/bazaar-order-?.service.d; systemctl daemon-reload; ${start}`)
+  t.equal((await check()).status, 0, "the earlier crashes don't count")
+  await waitUntilReady()
+}

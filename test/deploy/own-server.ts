@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import type { BackupStatus, OrderDetails } from '@bazaar/contract'
 import type { Test } from 'tap'
 import type { BaseImage } from '../support/deploy/base-image.ts'
-import { crashCaddy } from '../support/deploy/crash-caddy.ts'
+import { crashCaddy, followCaddyAdvice } from '../support/deploy/crash-caddy.ts'
 import { DebianServer } from '../support/deploy/debian-server.ts'
 import { TestRepository } from '../support/deploy/repository.ts'
 import { extractCommands } from '../support/docs/markdown.ts'
@@ -108,6 +108,14 @@ export async function testOwnServer(t: Test, image: BaseImage, directory: string
   })
 
   await step('a killed Caddy is restarted', checkCaddyRestarts)
+
+  await step('`status` says when Caddy is down, and how to start it', t =>
+    followCaddyAdvice(
+      t,
+      commandLine => server.runAsRoot(commandLine),
+      () => bazaar('./bin/bazaar status'),
+    ),
+  )
 
   await step("an upgrade adds Caddy's drop-in to a service that was installed without it", async t => {
     await server.runAsRoot(`rm ${caddyDropInPath} && systemctl daemon-reload`)
