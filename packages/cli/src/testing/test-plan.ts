@@ -75,6 +75,7 @@ const quickAwsFiles = [
   'infra/test/template.test.ts',
   'infra/test/cdk-app.test.ts',
   'infra/test/commands.test.ts',
+  'infra/test/failed-update.test.ts',
   'infra/test/sign-in.test.ts',
 ]
 
