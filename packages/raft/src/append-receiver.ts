@@ -1,5 +1,5 @@
 import type { Member } from './member.ts'
-import { type AppendRequest, assert, type MemberId } from './types.ts'
+import { type AppendRequest, assert, CommitConflictError, type MemberId } from './types.ts'
 
 /** Stores and acknowledges the leader's entries (Raft paper, figure 2, "AppendEntries RPC", receiver). */
 export class AppendReceiver {
@@ -88,7 +88,12 @@ export class AppendReceiver {
   #reject(request: AppendRequest): void {
     const { log, commitIndex } = this.#member
     const { prevIndex, prevTerm } = request
-    assert(prevIndex > commitIndex, `what is committed up to ${commitIndex} matches every leader`, prevIndex)
+    if (prevIndex <= commitIndex) {
+      throw new CommitConflictError(
+        `raft: what is committed up to ${commitIndex} matches every leader, got ${prevIndex}`,
+      )
+    }
+
     const conflictIndex = log.findConflictByTerm(prevTerm, Math.min(prevIndex - 1, log.lastIndex))
     rejectAppend(this.#member, request, conflictIndex, request.round)
   }

@@ -2,6 +2,7 @@ import { ElectionTimer } from './election-timer.ts'
 import { Log } from './log.ts'
 import {
   assert,
+  CommitConflictError,
   type Effects,
   type Entry,
   type MemberId,
@@ -122,7 +123,12 @@ export class Member {
 
   /** Removes the uncommitted entries from this index on, which conflict with the leader's log (Raft paper, 5.3). */
   truncate(from: number): void {
-    assert(from > this.commitIndex, `no entry up to the commit index ${this.commitIndex} is truncated`, from)
+    if (from <= this.commitIndex) {
+      throw new CommitConflictError(
+        `raft: no entry up to the commit index ${this.commitIndex} is truncated, got ${from}`,
+      )
+    }
+
     this.log.truncate(from)
     this.durableIndex = Math.min(this.durableIndex, from - 1)
     this.#truncateFrom = from

@@ -1,6 +1,8 @@
 import { join } from 'node:path'
 import { getProcessName, systemClock } from '@bazaar/contract'
 import { socketPath } from '@bazaar/data-directory'
+import { CommitConflictError } from '@bazaar/raft'
+import { ConfigError } from '@bazaar/service'
 import { trackAnnouncedFormat } from '../log/announced-format.ts'
 import type { LogOpener, ReplicatedLogOptions } from '../log/replicated-log.ts'
 import { RaftLog } from './raft-log.ts'
@@ -29,7 +31,8 @@ export function openRaftLog(options: ReplicatedLogOptions): LogOpener {
     })
 
     await transport.acquireLock()
-    const { logFile, stateFile } = await openReplicaFiles(join(dataDirectory, getMemberName(id)), {
+    const directory = join(dataDirectory, getMemberName(id))
+    const { logFile, stateFile } = await openReplicaFiles(directory, {
       replicaCount,
       stateMachine,
       getTimestamp: () => new Date().toISOString().replaceAll(':', ''),
@@ -48,7 +51,15 @@ export function openRaftLog(options: ReplicatedLogOptions): LogOpener {
       getAnnouncedFormat: trackAnnouncedFormat(stateMachine, systemClock, options.canUpgradeFormat),
       maxFastRetries: isMultiNode ? multiNodeMaxFastRetries : undefined,
       info,
-      onFatalError,
+      onFatalError: error => onFatalError(error instanceof CommitConflictError ? explainConflict(directory) : error),
     })
   }
+}
+
+/** The replica doesn't drop its log by itself, because that log may be the only one with some confirmed orders. */
+function explainConflict(directory: string): ConfigError {
+  return new ConfigError(
+    `${directory} has a different order log than the leader, so one of the two is from before a restore or recovery; ` +
+      'if it is this one, stop the shop, move that directory out of the data directory, and start the shop again',
+  )
 }

@@ -57,6 +57,13 @@ t.test('if the downloading peer dies, a waiting replica continues after its last
   t.strictSame([readFile(), downloads], [lines.join(''), [buildCopySql(1, lastIndex)]])
 })
 
+t.test("a peer's cache from before a restore isn't copied", async t => {
+  const { peerPath, downloads, fetchEntries, readFile } = setUp()
+  writeFileSync(peerPath, lines[0] + encodeLogLine(2, 1, '"type":"stock","name":"Tux","quantity":1,"key":"old"'))
+  await fetchEntries()
+  t.strictSame([readFile(), downloads], [lines.join(''), [buildCopySql(0, lastIndex)]])
+})
+
 t.test("a peer's cache may be missing, but one that can't be read is an error", async t => {
   const missing = setUp()
   await missing.fetchEntries()

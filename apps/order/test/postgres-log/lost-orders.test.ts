@@ -44,6 +44,14 @@ t.test("a lost change isn't a lost order, and an order in two files counts once"
   t.strictSame(await describe(files), { numbers: '2, 3', reusedNumbers: '', watched: 2 })
 })
 
+t.test('after an archive, only the orders from after the backup are lost', async t => {
+  const archive: LogEvent = { type: 'restored', lastOrder: 3, position: 10, since: '2026-01-01', key: '' }
+  // An order without a key can't be found by it, like one whose key has expired.
+  const logged = [order(1, ''), archive, order(4)]
+  const oldCache = [order(1, ''), order(2), order(3), order(4), order(5)]
+  t.strictSame(await describe([oldCache], logged), { numbers: '5', reusedNumbers: '', watched: 1 })
+})
+
 t.test('a large loss is named in a bounded number of ranges', async t => {
   const many = Array.from({ length: 2500 }, (_, offset) => order(offset + 1))
   t.strictSame(await describe([many]), { numbers: '1–2000, 2001–2500', reusedNumbers: '', watched: 2000 })

@@ -91,6 +91,11 @@ export class BackupLog {
   }
 }
 
+/** Appends the empty entry that begins a term, as a new leader does, and returns its line. */
+export function beginTerm(log: BackupLog, term: number): Buffer {
+  return log.consume(Buffer.from(encodeLogLine(log.lastIndex + 1, term, null)))
+}
+
 /** Appends record changes to a restored log, and returns the new lines. */
 export function appendRecordChanges(log: BackupLog, changes: readonly RecordChange[]): Buffer {
   const lines: Buffer[] = []

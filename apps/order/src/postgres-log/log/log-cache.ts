@@ -1,5 +1,5 @@
-import { closeSync, openSync, readSync } from 'node:fs'
-import { newlineByte, sleep, systemClock } from '@bazaar/contract'
+import { closeSync, openSync, readSync, statSync } from 'node:fs'
+import { LineCursor, newlineByte, sleep, systemClock } from '@bazaar/contract'
 import { openDiskFile, UnsyncedFile } from '../../log/disk.ts'
 import { LogFile } from '../../log/log-file.ts'
 import type { StateMachine } from '../../log/replicated-log.ts'
@@ -59,7 +59,14 @@ export async function fetchMissingEntries(
   if (!(await databaseHasEntry(session, cache, cache.lastIndex))) return
 
   const { index: lastIndex } = await readLastEntryId(session)
+  if (lastIndex - cache.lastIndex <= minBulkFetchLines) return
+
   const readBuffer = Buffer.allocUnsafeSlow(peerReadBytes)
+  const currentPaths: string[] = []
+  for (const path of peerCachePaths) {
+    if (!(await isOutdatedCache(session, path, readBuffer))) currentPaths.push(path)
+  }
+
   let isDownloader = false
 
   const storeAndApply = (lines: Buffer): void => {
@@ -74,7 +81,7 @@ export async function fetchMissingEntries(
       continue
     }
 
-    const peerLines = readPeerLines(peerCachePaths, cache.getOffset(cache.lastIndex + 1), readBuffer)
+    const peerLines = readPeerLines(currentPaths, cache.getOffset(cache.lastIndex + 1), readBuffer)
     if (peerLines !== null) {
       storeAndApply(peerLines)
       continue
@@ -84,6 +91,21 @@ export async function fetchMissingEntries(
     isDownloader = (await session.queryValue(statements.tryNamedLock, [hostId])) === true
     if (!isDownloader) await sleep(systemClock, peerPollIntervalMs)
   }
+}
+
+/**
+ * Whether a peer's cache ends in an entry that the database lacks. After a restore, a peer has the old log until it
+ * notices that for itself. Copying from it would put the new log's end on top of the old log's beginning.
+ */
+async function isOutdatedCache(session: PostgresSession, path: string, buffer: Buffer): Promise<boolean> {
+  const size = statSync(path, { throwIfNoEntry: false })?.size ?? 0
+  const tail = readPeerLines([path], Math.max(0, size - buffer.length), buffer)
+  if (tail === null) return false
+
+  const lastLine = new LineCursor(tail.subarray(tail.lastIndexOf(newlineByte, -2) + 1))
+  if (!lastLine.next() || !lastLine.verify()) return true
+
+  return lastLine.text.trimEnd() !== (await session.queryValue(statements.selectLine, [lastLine.index]))
 }
 
 /** Reads whole log lines at `offset` from the first file that has any. Returns null if none does. */
