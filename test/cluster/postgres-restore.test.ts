@@ -7,7 +7,7 @@ import { buyOneUnit } from '../support/buyers.ts'
 import { readRepoFile } from '../support/docs/markdown.ts'
 import { postgresSkipReason, ReplicatedPostgresServer } from '../support/postgres.ts'
 import { addServer } from '../support/postgres-servers.ts'
-import type { TestShop } from '../support/test-shop.ts'
+import { bearer, type TestShop } from '../support/test-shop.ts'
 import { waitFor } from '../support/wait.ts'
 
 const skip = postgresSkipReason
@@ -129,4 +129,43 @@ t.test("a server that starts late reports only the orders that the owner hasn't 
 
   await late.upInForeground()
   t.equal((await waitFor('another alert', () => findAlert(late).catch(() => undefined))).detail, '3')
+})
+
+t.test('a removed and a renewed token stay so when the database loses those entries', { skip }, async t => {
+  const { postgres, url } = await startDatabase(t)
+  const server = await addServer(t, url)
+  const [removed, replaced] = [await server.addToken('removed'), await server.addToken('renewed')]
+  const lastKeptIndex = postgres.sql('SELECT max(index) FROM bazaar_log')
+
+  await server.requestOrThrow('DELETE', '/tokens/removed')
+  const { token: renewed } = await server.requestOrThrow('POST', '/tokens/renewed/renew', {})
+  await server.runOrThrow('down')
+  postgres.sql(`DELETE FROM bazaar_log WHERE index > ${lastKeptIndex}`)
+  await server.upInForeground()
+
+  // A server with an empty disk knows only what the first one has shared again.
+  const other = await addServer(t, url)
+  const getStatus = async (token: string) => (await other.request('GET', '/orders', undefined, bearer(token))).status
+  await waitFor('the renewed token works', async () => (await getStatus(renewed).catch(() => 0)) === 200)
+  t.strictSame([await getStatus(removed), await getStatus(replaced)], [401, 401])
+})
+
+t.test('after an archive, a server that kept its directory drops its copy of the old log', { skip }, async t => {
+  const { postgres, url } = await startDatabase(t)
+  const server = await addServer(t, url)
+  for (const key of ['a', 'b']) await buy(server, key)
+  await server.requestOrThrow('PUT', '/orders/1/address', { name: 'Kim Example' })
+  await buy(server, 'c')
+  await server.runOrThrow('backup', 'all.copy')
+  await server.runOrThrow('down')
+
+  postgres.sql('DROP OWNED BY shop')
+  await server.runOrThrow('restore', 'all.copy', '--since', '2020-01-01', '--database', url)
+  await server.upInForeground()
+
+  const receipts = "SELECT count(*) FROM bazaar_log WHERE line LIKE '%reported-loss/%'"
+  await waitFor('the old copy has been checked for lost orders', () => postgres.sql(receipts) === '1')
+  const address = await waitFor('the address', () => server.request('GET', '/orders/1/address').catch(() => null))
+  t.hasStrict(address, { status: 200, data: { name: 'Kim Example' } })
+  t.strictSame(await server.listAlertsExceptMissingBackup(), [])
 })
