@@ -313,6 +313,25 @@ t.test('recovery is advised only if most replicas of an existing shop have lost 
   t.equal(advise(0, 'learner', 'learner', 'learner'), null)
 })
 
+t.test('if every log is empty, recover is advised for logs that were set aside, and otherwise restore', async t => {
+  const advise = (data: string, third = {}, machine?: string) => {
+    const learner = { role: 'learner', term: 4, lastIndex: 0, trouble: null }
+    const processes = [{}, {}, third].map((fields, index) => ({ name: `order-${index + 1}`, ...learner, ...fields }))
+    return getRecoveryAdvice({ data, processes, machine } as never)
+  }
+
+  const damaged = createDataDirectory({ 'order-2/log.jsonl.corrupt-2026-01-01': 'an entry' })
+  t.match(advise(damaged), /^no replica has the order log anymore.* set aside with: \S+ recover --data/)
+  t.match(advise(damaged, {}, 'a'), /After losing two nodes' disks/)
+
+  const emptied = createDataDirectory({ 'order-2/log.jsonl': '' })
+  t.match(advise(emptied), /^no replica has the order log anymore.* restore BACKUP --data/)
+  t.match(advise(emptied, { role: null, lastIndex: null }), /^too few voting/, 'a silent replica may have the log')
+
+  const trouble = 'no replica has the order log anymore, so the shop stays closed; stop it'
+  t.equal(advise(emptied, { trouble }), null, "the steps aren't printed twice")
+})
+
 t.test('a larger order log extends the startup timeout', async t => {
   const dataDir = createTempDirectory()
   t.equal(calculateReadyTimeoutMs(dataDir, ['order-1', 'order-2']), 30_000)

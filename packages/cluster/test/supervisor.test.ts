@@ -542,6 +542,8 @@ t.test('replicas are held back while none has the order log, and may start once 
   mkdirSync(dirname(logPath))
   writeFileSync(logPath, '')
   t.match(findProblem(), /^no replica/, 'an empty log is no log')
+  writeFileSync(`${logPath}.corrupt-2026-01-01`, 'a damaged entry')
+  t.match(findProblem(), /set aside with: \S+ recover --data/)
   writeFileSync(logPath, 'an entry')
   t.equal(findProblem(), null)
 })

@@ -150,6 +150,12 @@ t.test('the status of a shop that has lost every log has the commands that reope
     `${stop} && sudo mv ${directory}/.started ${directory}/order-1 "$(sudo mktemp -d /root/replaced-XXXX)" && ${start}`,
   ])
 
+  writeFileSync(join(directory, 'order-1/log.jsonl.corrupt-2026-01-01'), 'a damaged entry')
+  t.strictSame((await readTrouble())?.match(/sudo .*/gm), [
+    `${stop} && ${bazaarCommand} recover --data ${directory}`,
+    `${stop} && ${bazaarCommand} recover --data ${directory} --accept-loss && ${start}`,
+  ])
+
   await startProcess('order-1')
   t.equal(await readTrouble(), null, "a replica that doesn't report its log may still have it")
 })

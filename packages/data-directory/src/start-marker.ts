@@ -10,6 +10,8 @@ import { localFilePath } from './local-files.ts'
 /** A replica exits with this status (`EX_CONFIG`) if every log is lost. systemd then doesn't restart it. */
 export const lostLogExitCode = 78
 
+export const lostLogProblem = 'no replica has the order log anymore, so the shop stays closed'
+
 const firstEntryPollIntervalMs = 100
 
 /** The marker is hidden and outside the replicas' directories, so that it outlasts `rm -r *`. */
@@ -34,5 +36,5 @@ export function findLostLogProblem(dataDirectory: string): string | null {
   const logPaths = getProcessNames('order', maxReplicas).map(name => logPath(dataDirectory, name))
   if (!pathExists(markerPath(dataDirectory)) || logPaths.some(hasEntries)) return null
 
-  return 'no replica has the order log anymore, so the shop stays closed'
+  return lostLogProblem
 }

@@ -93,6 +93,18 @@ export function replicaLogPath(dataDir: string, replica: string): string {
   return pathExists(copyPath) ? copyPath : join(dataDir, replica, 'log.jsonl')
 }
 
+/** Whether a replica has kept a damaged or replaced log, from which `recover` may get the orders back. */
+export function hasSetAsideLog(dataDir: string): boolean {
+  return listReplicaDirectories(dataDir).some(name => {
+    try {
+      return readdirSync(join(dataDir, name)).some(file => file.startsWith('log.jsonl.'))
+    } catch (error) {
+      // A directory that can't be read may still have such a log.
+      return (error as NodeJS.ErrnoException).code !== 'ENOENT'
+    }
+  })
+}
+
 /** Throws `OTHER_STORAGE` if the orders are in files but the shop is starting with a database, or vice versa. */
 export function assertStorageMatches(dataDir: string, isInDatabase: boolean): void {
   const anyReplicaHas = (file: string) =>

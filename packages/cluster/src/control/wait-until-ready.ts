@@ -1,10 +1,12 @@
 import { pollUntil } from '@bazaar/contract'
+import { lostLogProblem } from '@bazaar/data-directory'
 import { ClusterError } from '../base/errors.ts'
 import { getServiceName } from '../base/topology.ts'
+import { describeLostLog } from '../supervisor/lost-log-guard.ts'
 import type { ManagedProcess } from '../supervisor/managed-process.ts'
 import { baseReadyTimeoutMs, calculateReadyTimeoutMs, createStartupTimeout } from '../supervisor/startup-timeout.ts'
 import { formatShopCommand } from '../systemd/shell.ts'
-import type { Readiness, SupervisorStatus } from './status.ts'
+import type { ProcessStatus, Readiness, SupervisorStatus } from './status.ts'
 
 /** If a process crashes this many times before the shop is ready, the startup has failed. */
 const maxStartupCrashes = 3
@@ -76,14 +78,23 @@ function describeState({ name, state, lastError, heapProblem }: ManagedProcess):
   return problem === '' ? `${name} ${state}` : `${name} ${state} (${problem})`
 }
 
+function reportsLostLog({ trouble }: ProcessStatus): boolean {
+  return trouble?.startsWith(lostLogProblem) === true
+}
+
 /** Recovery advice if most replicas are non-voting, so that no leader can be elected; otherwise null. */
 export function getRecoveryAdvice({ data: dataDir, processes, machine }: SupervisorStatus): string | null {
   const replicas = processes.filter(({ name }) => getServiceName(name) === 'order')
   const learners = replicas.filter(({ role }) => role === 'learner')
+  if (learners.length <= replicas.length / 2) return null
 
-  // A replica that has lost its data becomes a learner, but so does every replica of a new shop.
-  const isNewShop = replicas.every(({ lastIndex }) => (lastIndex ?? 0) === 0)
-  if (isNewShop || learners.length <= replicas.length / 2) return null
+  if (replicas.every(({ lastIndex }) => (lastIndex ?? 0) === 0)) {
+    // A replica that has lost its log keeps its term. The replicas of a new shop are learners too, but in term 0.
+    if (learners.every(({ term }) => !term)) return null
+    // A replica that has been held back, or that runs as a systemd unit, already reports the steps as its trouble.
+    if (replicas.some(reportsLostLog)) return null
+    if (machine === undefined && replicas.every(({ lastIndex }) => lastIndex === 0)) return describeLostLog(dataDir)
+  }
 
   const remedy =
     machine === undefined

@@ -1,11 +1,8 @@
 import { statSync } from 'node:fs'
-import { replicaLogPath } from '../base/data-directory.ts'
-import { bazaarCommand } from '../systemd/shell.ts'
+import { lostLogProblem } from '@bazaar/data-directory'
+import { hasSetAsideLog, replicaLogPath } from '../base/data-directory.ts'
+import { bazaarCommand, formatShopCommand } from '../systemd/shell.ts'
 import type { ManagedProcess } from './managed-process.ts'
-
-const lostLogProblem =
-  'no replica has the order log anymore, so the shop stays closed; stop it, ' +
-  `and put their directories back or run: ${bazaarCommand} restore BACKUP --data NEW_DIRECTORY`
 
 /** Holds back these replicas while none has the log, because together they would begin a new, empty shop. */
 export function guardAgainstLostLog(dataDir: string, replicas: readonly ManagedProcess[]): void {
@@ -24,7 +21,15 @@ export function guardAgainstLostLog(dataDir: string, replicas: readonly ManagedP
   for (const replica of replicas) {
     replica.findStartProblem = () => {
       isLost = !replicas.some(mayHaveLog)
-      return isLost ? lostLogProblem : null
+      return isLost ? describeLostLog(dataDir) : null
     }
   }
+}
+
+/** Says that no replica has a log, and how to reopen a shop that runs under a supervisor. */
+export function describeLostLog(dataDir: string): string {
+  const remedy = hasSetAsideLog(dataDir)
+    ? `get the orders from the logs that were set aside with: ${formatShopCommand(dataDir, 'recover')}`
+    : `put their directories back or run: ${bazaarCommand} restore BACKUP --data NEW_DIRECTORY`
+  return `${lostLogProblem}; stop it, and ${remedy}`
 }

@@ -2,6 +2,7 @@
 import { hasListener, localFiles, pathExists, socketPath } from '@bazaar/data-directory'
 import {
   controlSocketName,
+  hasSetAsideLog,
   listProcessDirectories,
   listReplicaDirectories,
   nodeFilePath,
@@ -89,6 +90,16 @@ function isListening(dataDir: string, name: string): Promise<boolean | null> {
 export function formatLostLogSteps(dataDir: string): string {
   const { stopCommand, startCommand } = unitsInstallation
   const whileStopped = (command: string) => `    ${stopCommand} && ${command} && ${startCommand}`
+
+  if (hasSetAsideLog(dataDir)) {
+    const recover = formatShopCommand(dataDir, 'recover')
+    return [
+      '  to see how many orders the logs that were set aside still have, run:',
+      `    ${stopCommand} && ${recover}`,
+      '  to open the shop with those orders, run:',
+      whileStopped(`${recover} --accept-loss`),
+    ].join('\n')
+  }
 
   // If only the marker were moved, the replicas would wait for the lost log, and a catalog would keep the old products.
   const remains = [localFiles.startMarker.path, ...listProcessDirectories(dataDir)]
