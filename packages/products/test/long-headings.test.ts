@@ -147,6 +147,21 @@ t.test("in a file with prices, a number that describes one item isn't proposed",
   t.strictSame(remembered.warnings, [])
 })
 
+t.test("a measurement isn't proposed, but a count with a unit is", async t => {
+  for (const heading of split(`Length (cm)|Volume (ml)|Volume (L)|Width [mm]|Height (in)|Depth (in cm)|Länge in cm
+    |Longueur en m|length_cm|Capacity ML|Area (m²)|Size (fl oz)|Power (W)|Net (g)|kg`)) {
+    t.equal((await read(`Name;Price;${heading}\nMug;9;6`)).stockHint, null, heading)
+  }
+
+  for (const heading of split(`Copies (pcs)|Stock Leeds (kg)|Remaining (kg)|Left in m|Copies (M)|Size L|Goods in
+    |Stockholm|Copies Ulm|Loft`)) {
+    const { stockHint } = await read(`Name;Price;Length (cm);${heading}\nMug;9;30;6`)
+    t.equal(stockHint?.split(';')[0], `the stock may be in "${heading}"`, heading)
+  }
+
+  t.strictSame((await read('Name;Price;Stock (kg)\nTea;9;6')).products, [{ name: 'Tea', price: 9, quantity: 6 }])
+})
+
 t.test("a heading that names the stock but doesn't count it isn't proposed", async t => {
   for (const heading of split(`Stock number|Stock No.|Inventory ref|Inventarnummer|Lagerplatz|Lagerort|Stock location
     |Numéro d'inventaire|Número de inventario|Voorraadlocatie|Days in stock|Restock level|Stock threshold

@@ -202,8 +202,27 @@ const placeOrVariant = anyOf(`store shop location branch warehouse site negozio 
 /** `Sheets per pad` describes one item, but `Copies per store` and `Units per size` may be the stock. */
 const perItemPattern = new RegExp(`(?<!\\bas)\\sper\\s(?!${placeOrVariant})\\p{L}`, 'iu')
 
+const longUnit = anyOf(`[mck]m [mc]?m[23²³] inch(?:es)? ft feet yd [mcd]l lit(?:er|re)s? (?:fl.?)?oz gal [mk]g gr
+  grams? gramm lbs? gsm g/m[2²] kcal watts? volts? kw mah`)
+
+/**
+ * A unit of measure at the end of a heading, as in `Length (cm)` and `Volume in ml`. `in` and the capital letters count
+ * only in brackets, because `Goods in` and `Size L` aren't measurements.
+ */
+const measurementPatterns = [
+  new RegExp(`(?:^|[\\s_,/([-])(?:(?:in|en|em) )?${longUnit}\\.?[)\\]]?$`, 'i'),
+  /[([](?:(?:in|en|em) )?(?:in\.?|[mglLVW"]|°[CF])[)\]]$|\s(?:in|en|em) [mgl]$/,
+]
+
+/** `Remaining (kg)` isn't one, because it speaks of stock without its unit. */
+function isMeasurementHeading(heading: string): boolean {
+  return measurementPatterns.some(pattern => pattern.test(heading) && !speaksOfStock(heading.replace(pattern, '')))
+}
+
 /** Whether a heading that doesn't speak of stock could still mean it, such as `Copies` or a word in another language. */
 function couldBeStock(heading: string): boolean {
+  if (isMeasurementHeading(heading)) return false
+
   const letters = toLetters(heading)
   const isPackQuantity = contentsPattern.test(letters) && likelyPatterns.quantity.test(letters)
   const withoutUnit = toLetters(heading.replace(/[([][^([]*$/, ''))
