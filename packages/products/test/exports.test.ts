@@ -169,8 +169,8 @@ t.test('an ambiguous export is rejected with the row and the value', async t => 
     [`${woo}simple,A,One,1,2,,,5\nsimple,A,Two,1,2,,,5\n`, /^row 3: "A" is also in row 2; remove one of them$/],
     [`${woo}variation,A,One,1,parent,,,5\n`, /^row 2: this variant shares its stock with other variants/],
     [
-      `${woo}simple,A,One,1,2,4,24.12.2026,5\n`,
-      /^row 2: the sale date "24.12.2026" has the wrong format; write it like 2026-12-21$/,
+      `${woo}simple,A,One,1,2,4,01/02/2027,5\n`,
+      /^row 2: the sale date "01\/02\/2027" is ambiguous; write it as 2027-01-02 or 2027-02-01$/,
     ],
     [
       'Handle,Title,Variant Inventory Tracker,Variant Price\ntee,Tee,shopify,5\n',
