@@ -59,6 +59,40 @@ t.test('a Shopify row without a price is named unless it only adds an image', as
   t.strictSame(notes, ['skipped because they have no price: "TEE-M", "Tee - Red", "Other tee"'])
 })
 
+const describeSection = (row: number, name: string) =>
+  `row ${row}: this row has only "${name}"; complete the product, or delete the row if it names a section`
+
+t.test("a row with only a section's name gets one line that quotes it, in whichever column", async t => {
+  const lines = (section: string) => [
+    'Category,SKU,Name,Price,Stock,',
+    section,
+    ',MUG,Mug,9,5',
+    section,
+    ',CAP,Cap,7,3',
+  ]
+
+  for (const commas of ['', ',', ',,', ',,,', ',,,,', ',,,,,']) {
+    const { products, notes, errors, invalidRowCount } = await read(...lines(`${commas}Kitchen`))
+    t.strictSame(errors, [describeSection(2, 'Kitchen'), describeSection(4, 'Kitchen')], commas)
+    t.strictSame([products.map(({ name }) => name), notes, invalidRowCount], [['MUG', 'CAP'], [], 2], commas)
+  }
+
+  const file = await openProductFile(Buffer.from('Name,Price,Stock\nKitchen,,\nMug,9,5'), 'list.csv')
+  t.throws(() => readProducts(file), { message: describeSection(2, 'Kitchen') })
+})
+
+t.test('in a stock count, a row with only a name is a product that nobody has counted', async t => {
+  const file = await openProductFile(Buffer.from('Category,Name,Stock\nKitchen,,\n,Mug,\n,Cap,3'), 'count.csv')
+  const { stockCount, errors } = readProducts(file, { allowPartial: true, allowStockCount: true })
+  t.strictSame(stockCount.products, [{ name: 'Mug' }, { name: 'Cap', quantity: 3 }])
+  t.strictSame(errors, [describeSection(2, 'Kitchen')])
+})
+
+t.test('no note lists a row without a name', async t => {
+  const { notes, errors } = await read('Name,Price,Stock,Category', ',0,,Kitchen', 'Mug,9,5,')
+  t.strictSame([notes, errors], [[], ['row 2: the name is missing']])
+})
+
 t.test('a SKU above the header is named', async t => {
   t.hasStrict(await read('Price list,', 'MUG,9', 'SKU,Price', 'CAP,5'), {
     products: [{ name: 'CAP' }],

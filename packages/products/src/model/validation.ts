@@ -9,6 +9,8 @@ export interface RawProduct {
   location: string
   /** What is wrong with the row as a whole, such as a value without a header; null if nothing is. */
   rowError: string | null
+  /** Set if the row has only this value, and lacks what a product needs. It then gets one error for all its cells. */
+  loneValue?: string
   /** Drafts are often unfinished, so one with an error is skipped instead of stopping the import. */
   isDraft?: boolean
   /** What to do if another row has the same name, instead of removing one. */
@@ -62,7 +64,7 @@ export function validateProducts(rawProducts: readonly RawProduct[], decimals: n
   for (const [index, { raw, product }] of entries.entries()) {
     const errors = findErrors(raw, product, decimals)
     const first = firstByName.get(product.name) ?? raw
-    if (first !== raw && product.name !== '') {
+    if (first !== raw && product.name !== '' && raw.loneValue === undefined) {
       errors.push(describeDuplicate(product.name, first, findPriceAdvice(raw, first)))
     }
 
@@ -110,6 +112,11 @@ function normalizeProduct({ name, title, price, quantity, committed, perCustomer
 }
 
 function findErrors(raw: RawProduct, normalized: ImportedProduct, decimals: number): string[] {
+  if (raw.loneValue !== undefined) {
+    const text = quoteValue(raw.loneValue)
+    return [phrase('this row has only {text}; complete the product, or delete the row if it names a section', { text })]
+  }
+
   const normalizedTitle = typeof raw.title === 'string' ? (normalized.title ?? '') : ''
   const errors = [
     raw.rowError,

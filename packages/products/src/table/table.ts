@@ -76,6 +76,8 @@ export interface ProductRow {
   row: number
   /** An error that concerns the whole row, such as a value in a column that has no header; otherwise null. */
   rowError: string | null
+  /** The row's only value, such as the name of a section. Null if the row has several. */
+  loneValue: string | null
   /** The row above that names this variation's product, if the file gives it no name of its own. */
   namedRow?: ProductRow
   /** Returns the row's values in all columns of a field, such as a variant's size and color. */
@@ -295,10 +297,12 @@ function createRow(
   const hasNewQuantity = columns.newQuantity.some(column => cells[column])
   const getColumns = (field: ProductField) => columns[field === 'quantity' && hasNewQuantity ? 'newQuantity' : field]
   const getAll = (field: ProductField) => getColumns(field).map(column => readCell(field, column))
+  const values = cells.filter(cell => cell !== '')
 
   return {
     row: index + 1,
     rowError: null,
+    loneValue: values.length === 1 ? readText(values[0]) : null,
     getAll,
     get: field => getAll(field)[0] ?? '',
     getSource: field => unescapeSpreadsheetText(cells[columns[field][0] ?? -1] ?? ''),
