@@ -270,6 +270,26 @@ t.test('shipping waits up to 30 seconds for the archive, but only for an unknown
   t.strictSame(finished, ['known', 'early', 'late'])
 })
 
+t.test("while the archive loads again, shipping waits for it only if a product isn't active", async t => {
+  const wait = await connect(t)
+  const archive = createSlowResponse()
+  const update = { index: 11, data: [mug] }
+  mockApi(update, archive.response, update, update)
+  await loadProducts(true)
+  await wait(0)
+
+  const finished: string[] = []
+  void tryToSyncProducts([mug]).then(() => finished.push('active'))
+  void tryToSyncProducts([mug, vase]).then(() => finished.push('archived'))
+  await wait(0)
+  t.strictSame(finished, ['active'])
+
+  await archive.send(JSON.stringify({ data: [vase], next: null }))
+  await archive.close()
+  await wait(0)
+  t.strictSame(finished, ['active', 'archived'])
+})
+
 t.test('shipping waits only briefly for a silent catalog, and not at all for one that is down', async t => {
   const wait = await connect(t)
   const respond = delayResponse()
