@@ -19,6 +19,7 @@ import {
   cartLines,
   loadCartItems,
   orderableLines,
+  pricedCartCount,
   reducedLines,
   updateCartItem,
 } from '../src/storefront/checkout/cart-items.ts'
@@ -94,6 +95,19 @@ t.test("a line is capped by its limit, and by the stock plus the customer's own 
   t.equal(cartSubtotal.value, 88)
   reduceToAvailable()
   t.strictSame(readUnits(), { MUG: 6, CAP: 2 })
+})
+
+t.test("the badge counts what the cart prices, and the stored units of items that aren't loaded", async t => {
+  updateCart({ units: { CAP: 3 } })
+  t.strictSame([pricedCartCount.value, cartCount.value], [2, 3])
+
+  addToStoreCart('PIN', 4)
+  t.equal(pricedCartCount.value, 6)
+
+  // A checkout is released when `cartCount` is 0, which mustn't happen because the items have sold out.
+  mockApi(listItems({ ...cap, available: 0 }, null))
+  await loadCartItems()
+  t.strictSame([pricedCartCount.value, cartCount.value], [0, 7])
 })
 
 t.test('products that are sold out or no longer for sale keep their titles, and are not ordered', async t => {

@@ -7,8 +7,8 @@ import { hydrate } from 'preact'
 import { useLayoutEffect, useState } from 'preact/hooks'
 import { installClickGuard } from '../shared/ui/click-guard.ts'
 import { installFocusRecovery } from '../shared/ui/focus.ts'
-import { addToStoreCart, cart, cartCount, rememberTitles } from './checkout/cart.ts'
-import { formatItemTitle } from './checkout/cart-items.ts'
+import { addToStoreCart, cart, rememberTitles } from './checkout/cart.ts'
+import { formatItemTitle, pricedCartCount } from './checkout/cart-items.ts'
 import { listBrowserRegions } from './checkout/cart-totals.ts'
 import { CheckoutPage } from './checkout/checkout-page.tsx'
 import { checkPreviousCheckout } from './checkout/order-data.ts'
@@ -45,7 +45,7 @@ function HydratedStorefront() {
   return (
     <Storefront
       data={{ ...data, link }}
-      cartCount={cartCount.value}
+      cartCount={pricedCartCount.value}
       checkoutPage={checkoutKind && <CheckoutPage kind={checkoutKind} />}
       onAddToCart={addAndShowCart}
     />

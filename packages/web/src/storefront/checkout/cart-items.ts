@@ -5,7 +5,7 @@ import { maxCartLookupItems } from '@bazaar/contract/store/cart-delivery'
 import { computed, signal } from '@preact/signals'
 import { getAnonymously, reloadStorefrontInfo } from '../state/live-data.ts'
 import { isUpcoming, storeState } from '../state/store-info.ts'
-import { cart, countUnits, rememberTitles } from './cart.ts'
+import { cart, cartCount, countUnits, rememberTitles } from './cart.ts'
 
 /** By name. Null for a product that is no longer for sale. */
 export const cartItems = signal<ReadonlyMap<string, CartItem | null>>(new Map())
@@ -69,6 +69,11 @@ export const cartLines = computed((): CartLine[] =>
 
 /** The lines that ask for more units than are available or allowed. */
 export const reducedLines = computed(() => cartLines.value.filter(({ requested, quantity }) => quantity < requested))
+
+/** The number on the cart's link: what the cart prices. An item that isn't loaded counts with its stored units. */
+export const pricedCartCount = computed(() =>
+  reducedLines.value.reduce((count, { requested, quantity }) => count - (requested - quantity), cartCount.value),
+)
 
 /** The first line that isn't on sale yet. */
 export const upcomingLine = computed(() => cartLines.value.find(({ item }) => isUpcoming(item?.opens ?? null)))
