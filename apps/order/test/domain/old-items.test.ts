@@ -1,4 +1,6 @@
+import type { OrderPage } from '@bazaar/contract'
 import t from 'tap'
+import { OrderReader } from '../../src/order-reader.ts'
 import { sellShirts } from '../fixtures/shirt-sale.ts'
 
 const shipped = { packed: true }
@@ -36,3 +38,23 @@ t.test('nothing is awaited after a return that came first, or once a waiting rep
   const canceledAfterShipping = await replace({}, shipped, { state: 'cancelled' })
   t.strictSame(await listAwaitingReturn(), [canceledAfterShipping])
 })
+
+t.test(
+  "the list of replacements has those in any state, but not an integration's order with their reference",
+  async t => {
+    const { log, ledger, run, change, replace } = await sellShirts({ quantity: 3 })
+    const settled = await replace({}, shipped, { back: [1] })
+    const canceled = await replace({}, { state: 'cancelled' })
+
+    const order = { type: 'order', lines: [{ name: 'L', quantity: 1 }], packed: false, reference: 'R-1' } as const
+    await run({ ...order, key: 'integration' })
+    await run({ ...order, key: 'page-replace-1-from-version-1.8' })
+    await change(5, shipped)
+
+    const { orders } = (await new OrderReader(log, ledger).read({ limit: 100, replacement: true })) as OrderPage
+    t.strictSame(
+      orders.map(({ number }) => number),
+      [settled, canceled, 5],
+    )
+  },
+)

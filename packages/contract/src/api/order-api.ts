@@ -62,7 +62,7 @@ export type OrderCountsQuery = Static<typeof OrderCountsQuery>
 export const OrderListPage = Type.Object({
   data: member(
     Type.Array(OrderWithBuyer),
-    'The orders. The filters `packed`, `awaitingPickup`, `awaitingReturn`, `owed`, `refunded` and `abandoned` search all orders, however old.',
+    'The orders. The filters `packed`, `awaitingPickup`, `awaitingReturn`, `replacement`, `owed`, `refunded` and `abandoned` search all orders, however old.',
   ),
   next: Type.Union([Type.Integer({ minimum: 0 }), Type.Null()], {
     description: 'The `after` or `before` value for the next page, or null on the last page.',

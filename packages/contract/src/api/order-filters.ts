@@ -39,6 +39,7 @@ export const OrderFilters = Type.Object({
     'Only pickup orders that are ready, are not refunded in full, and have no `data.pickedUpAt` yet.',
   ),
   awaitingReturn: oneWayFlag(true, 'Only replacements with an old item that is neither back nor written off.'),
+  replacement: oneWayFlag(true, 'Only replacements, including canceled ones.'),
 })
 
 export type OrderFilters = Static<typeof OrderFilters>

@@ -60,6 +60,7 @@ function createConditions(
   return {
     awaitingPickup: ifSet(filters.awaitingPickup, () => ({ flags: ['awaitingPickup'] })),
     awaitingReturn: ifSet(filters.awaitingReturn, () => ({ flags: ['awaitingReturn'] })),
+    replacement: ifSet(filters.replacement, () => ({ flags: ['replacement'] })),
     owed: ifSet(filters.owed, () => ({ flags: ['owed'] })),
     state: ifSet(filters.state, state => ({
       flags: state === 'held' ? [heldFlag] : undefined,

@@ -9,6 +9,7 @@ import {
   type OrderCounts,
   type OrderLogEvent,
 } from '@bazaar/contract'
+import { getReplacedNumber } from '@bazaar/contract/rules/replacements'
 import { isAwaitingReturn } from '@bazaar/contract/rules/sent-items'
 import { BitPackedColumn } from '../../util/columns.ts'
 
@@ -22,6 +23,7 @@ const flagNames = [
   'abandoned',
   'awaitingPickup',
   'awaitingReturn',
+  'replacement',
   'brokenSale',
 ] as const
 
@@ -68,6 +70,7 @@ export class OrderFlags {
     columns.abandoned.set(row, isAbandoned)
     columns.awaitingPickup.set(row, isAwaitingPickup(order))
     columns.awaitingReturn.set(row, entry.replaces !== undefined && isAwaitingReturn(entry))
+    columns.replacement.set(row, getReplacedNumber(entry) !== null)
     columns.brokenSale.set(row, !isSaleIntact(order))
   }
 
