@@ -435,7 +435,7 @@ t.test('Return items and Cancel order take back the L', async t => {
 t.test('an unshipped replacement is restocked unless the seller unchecks that', async t => {
   for (const [name, quantity, uncheckedLabel, stock] of [
     ['return', 1, 'Put items back in stock', '5/5/4'],
-    ['cancel', 1, 'Put 1 item back in stock', '5/5/4'],
+    ['cancel', 1, 'Put the unshipped replacement back in stock', '5/5/4'],
     ['cancel', 1, null, '5/5/5'],
     ['cancel', 2, null, '5/4/5'],
     ['refund', 2, 'Put the unshipped replacement back in stock', '5/5/4'],
@@ -455,6 +455,14 @@ t.test('an unshipped replacement is restocked unless the seller unchecks that', 
   }
 })
 
+t.test("a waiting replacement's own dialog names it too, since the old item may be away", async t => {
+  const { replace, readFigures } = await sell()
+  await visit(`orders/${await replace()}/cancel`)
+  await dialog.getByLabel('Put the unshipped replacement back in stock').uncheck()
+  await submit(page)
+  t.equal((await readFigures()).stock, '5/4/4')
+})
+
 t.test('restocking stays unchecked when a shipped item is picked after the unshipped replacement', async t => {
   const { number, replace, readFigures } = await sell(2)
   await replace({}, oldIsBack)
@@ -462,7 +470,7 @@ t.test('restocking stays unchecked when a shipped item is picked after the unshi
   await visit(`orders/${number}/return`)
 
   await dialog.getByRole('button', { name: /^Increase quantity of .*\bL\b/ }).click()
-  await dialog.getByLabel('Put items back in stock').uncheck()
+  await dialog.getByLabel('Put the unshipped replacement back in stock').uncheck()
   await dialog.getByRole('button', { name: /^Increase quantity of .*\bM\b/ }).click()
   await submit(page)
   t.equal((await readFigures()).stock, '5/4/4')

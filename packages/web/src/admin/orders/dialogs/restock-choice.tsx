@@ -14,6 +14,8 @@ import { describeUncounted, fetchShortCounts, listCountsToCheck, listUncounted }
 interface RestockChoice extends ReturnChoice {
   readonly toggle: () => void
   readonly toggleUnsent: () => void
+  /** Whether the order is itself a replacement that hasn't shipped. */
+  readonly isUnsentReplacement: boolean
   /** The dialog must not be submitted until the counts and the replacements have been checked. */
   readonly isChecking: boolean
   readonly warning: string | null
@@ -55,8 +57,11 @@ export function useRestockChoice(
     setChosenForUnsent(!restockUnsent)
   }
   const { rows } = replacements
-  return { rows, picked, restock, restockUnsent, toggle, toggleUnsent, isChecking, warning, uncounted }
+  const choice = { rows, picked, restock, restockUnsent, toggle, toggleUnsent }
+  return { ...choice, isUnsentReplacement: isUnsentReplacement(order), isChecking, warning, uncounted }
 }
+
+const isUnsentReplacement = (order: OrderDetails): boolean => isReplacement(order) && !order.packed
 
 const areAllUnsent = (rows: readonly ReturnRow[]): boolean => rows.length > 0 && rows.every(isUnsent)
 
@@ -76,7 +81,7 @@ function describeReplaced(
   replacements: Replacements,
   picked: readonly ReturnRow[],
 ): string | null {
-  if (isReplacement(order) && !order.packed) return null
+  if (isUnsentReplacement(order)) return null
 
   const { orders, items, hasFailed } = replacements
   const isPicked = ({ from, sku }: { from: number; sku: string }) =>
@@ -109,15 +114,18 @@ export function RestockField({ choice, label }: RestockFieldProps) {
   )
 }
 
+/** An unshipped replacement is always named, or its checkbox would seem to mean the old item, which may be away. */
 function RestockCheckboxes({ choice, label }: RestockFieldProps) {
   const unsent = { checked: choice.restockUnsent, onChange: choice.toggleUnsent }
   const others = { checked: choice.restock, onChange: choice.toggle }
-  if (areAllUnsent(choice.picked)) return <Checkbox {...unsent} label={label} />
+  const unsentLabel = t('Put the unshipped replacement back in stock')
+  if (choice.isUnsentReplacement) return <Checkbox {...others} label={unsentLabel} />
+  if (areAllUnsent(choice.picked)) return <Checkbox {...unsent} label={unsentLabel} />
   if (!choice.picked.some(isUnsent)) return <Checkbox {...others} label={label} />
 
   return (
     <>
-      <Checkbox {...unsent} label={t('Put the unshipped replacement back in stock')} />
+      <Checkbox {...unsent} label={unsentLabel} />
       <Checkbox {...others} label={t('Put the other items back in stock')} />
     </>
   )
