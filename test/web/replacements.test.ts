@@ -463,6 +463,18 @@ t.test("a waiting replacement's own dialog names it too, since the old item may 
   t.equal((await readFigures()).stock, '5/4/4')
 })
 
+t.test('Buyers of a product counts an exchanged shirt once, and keeps its paid order checked', async t => {
+  const { number, M, replace } = await sell()
+  const replacement = await replace({}, oldIsBack)
+  await visit(`buyers/${M}`)
+  await page.getByText('1 order · 1 unit').waitFor()
+
+  const findCheckbox = (title: string, order: number) =>
+    page.locator('.buyer-orders', { hasText: title }).getByLabel(`Select order #${order}`)
+  t.equal(await findCheckbox('Buyers', replacement).isChecked(), true)
+  t.equal(await findCheckbox('Exchanged or replaced', number).isChecked(), true)
+})
+
 t.test('restocking stays unchecked when a shipped item is picked after the unshipped replacement', async t => {
   const { number, replace, readFigures } = await sell(2)
   await replace({}, oldIsBack)

@@ -52,9 +52,9 @@ async function openShop(listed: object[], awaiting = [...newer, createReplacemen
 
 const waitForOlderReplacements = () => waitFor('the older replacements', () => !hasMoreAwaitingReturn.value)
 
-async function exportLastItems(t: Test, tab: 'all' | 'awaiting-return'): Promise<string> {
+async function exportLastAwaitedItems(t: Test): Promise<string> {
   const downloads = t.capture(URL, 'createObjectURL')
-  await exportOrders({ ...allOrders, tab })
+  await exportOrders({ ...allOrders, tab: 'awaiting-return' })
 
   const csv = await downloads()[0].args[0].text()
   const rows = csv
@@ -137,21 +137,13 @@ t.test('the count is exact once the whole tab is listed', async t => {
   t.equal(hasMoreAwaitingReturn.value, false)
 })
 
-t.test('the export names the item that came back', async t => {
-  await openShop([original])
-  t.equal(await exportLastItems(t, 'all'), 'Taken back: Cup', 'from an older replacement')
-
-  await openShop([createReplacement(8, 7, 1, 1), original], [])
-  t.equal(await exportLastItems(t, 'all'), 'Taken back: Cup', 'from an exported replacement')
-})
-
 t.test('the export of Awaiting return names the old item', async t => {
   await openShop([], newer)
-  t.equal(await exportLastItems(t, 'awaiting-return'), 'Not back yet: 1 × Mug')
+  t.equal(await exportLastAwaitedItems(t), 'Not back yet: 1 × Mug')
 })
 
 t.test('an old item keeps its title once its product is archived', async t => {
   storeProducts([{ name: 'MUG', title: 'Mug', price: 9, quantity: 0, isArchived: true }])
   await openShop([], newer)
-  t.equal(await exportLastItems(t, 'awaiting-return'), 'Not back yet: 1 × Mug')
+  t.equal(await exportLastAwaitedItems(t), 'Not back yet: 1 × Mug')
 })

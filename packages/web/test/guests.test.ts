@@ -13,7 +13,7 @@ const paid = { status: 'paid', amount: 10 }
 function group(...orders: object[]) {
   const defaults = { key: 'store cart', state: 'placed', total: 10, lines: [line('FRI')], payment: paid }
   const rows = orders.map((order, index) => ({ order: { number: index + 1, ...defaults, ...order } }))
-  return groupBuyers(rows as never, variants)
+  return groupBuyers({ rows, replacements: new Map() } as never, variants)
 }
 
 const listNumbers = rows => rows.map(({ order }) => order.number)

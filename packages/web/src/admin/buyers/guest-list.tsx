@@ -6,7 +6,7 @@ import { PrintPage } from '../shipping/print-page.tsx'
 import { describeItems, describeTotal } from './buyer-rows.tsx'
 import { type BuyerRow, countUnits, groupBuyers, listGuestWarnings, type Variant } from './guests.ts'
 import { OrderNotes } from './order-rows.tsx'
-import { fetchProductOrders } from './product-orders.ts'
+import { fetchProductSales } from './product-orders.ts'
 
 interface GuestListProps {
   title: string
@@ -20,8 +20,8 @@ export function GuestList({ title, variants, backHref }: GuestListProps) {
   const totals = variants.map(variant => ({ ...variant, units: countUnits(guests, variant.name) }))
 
   const load = async () => {
-    const rows = await fetchProductOrders(variants.map(({ name }) => name))
-    setGuests(groupBuyers(rows, variants).guests)
+    const sales = await fetchProductSales(variants.map(({ name }) => name))
+    setGuests(groupBuyers(sales, variants).guests)
   }
 
   return (

@@ -7,10 +7,11 @@ import {
   isPartlyWithdrawn,
 } from '@bazaar/contract/rules/order-status'
 import { language, t } from '../../shared/i18n.ts'
+import { getExchangedStates, listKeptLines, type ReplacementsByOriginal } from '../orders/model/item-states.ts'
 import { getCustomerName, getUnreturnedLines, isRefundedWithoutReturn } from '../orders/model/order-helpers.ts'
 import type { ProductGroup } from '../products/store-order.ts'
 import { createSearchMatcher } from '../ui/search-matcher.ts'
-import type { ProductOrder } from './product-orders.ts'
+import type { ProductOrder, ProductSales } from './product-orders.ts'
 
 export interface Variant {
   readonly name: string
@@ -22,13 +23,15 @@ export interface VariantUnits extends Variant {
 }
 
 export interface BuyerRow extends ProductOrder {
-  /** The chosen variants that the buyer still has, or has reserved. */
+  /** The chosen variants that the buyer still has, or has reserved. A replaced unit counts in its replacement's row. */
   readonly items: readonly VariantUnits[]
 }
 
 export interface BuyerGroups {
   readonly guests: readonly BuyerRow[]
   readonly inCheckout: readonly BuyerRow[]
+  /** The orders whose remaining units of the chosen variants have all been replaced. */
+  readonly replaced: readonly BuyerRow[]
   /** The buyers who have none of the chosen variants left. */
   readonly former: readonly BuyerRow[]
 }
@@ -41,14 +44,20 @@ export function listVariants({ key, title, listing }: ProductGroup): Variant[] {
 }
 
 /** Each group is sorted by name, with nameless orders last. Orders with the same name keep their order. */
-export function groupBuyers(orders: readonly ProductOrder[], variants: readonly Variant[]): BuyerGroups {
-  const rows = orders.map(row => ({ ...row, items: listKeptItems(row.order, variants) })).sort(compareNames)
+export function groupBuyers(sales: ProductSales, variants: readonly Variant[]): BuyerGroups {
+  const rows = sales.rows
+    .map(row => ({ ...row, items: listKeptItems(row.order, variants, sales.replacements) }))
+    .sort(compareNames)
   const current = rows.filter(({ items }) => items.length > 0)
+  const others = rows.filter(({ items }) => items.length === 0)
+  const wasReplaced = ({ order }: BuyerRow) =>
+    !hasEnded(order) && getUnreturnedLines(order).some(line => variants.some(({ name }) => name === line.name))
 
   return {
     guests: current.filter(({ order }) => !isAbandonedCart(order)),
     inCheckout: current.filter(({ order }) => isAbandonedCart(order)),
-    former: rows.filter(({ items }) => items.length === 0),
+    replaced: others.filter(wasReplaced),
+    former: others.filter(row => !wasReplaced(row)),
   }
 }
 
@@ -76,10 +85,16 @@ export function listGuestWarnings({ order, plan }: ProductOrder): string[] {
   ].filter(warning => warning !== false)
 }
 
-function listKeptItems(order: OrderDetails, variants: readonly Variant[]): VariantUnits[] {
-  if (order.state === 'cancelled' || isRefundedWithoutReturn(order)) return []
+const hasEnded = (order: OrderDetails): boolean => order.state === 'cancelled' || isRefundedWithoutReturn(order)
 
-  const lines = getUnreturnedLines(order)
+function listKeptItems(
+  order: OrderDetails,
+  variants: readonly Variant[],
+  replacements: ReplacementsByOriginal,
+): VariantUnits[] {
+  if (hasEnded(order)) return []
+
+  const lines = listKeptLines(order, getExchangedStates(order, replacements))
   return variants.flatMap(variant => {
     const line = lines.find(({ name }) => name === variant.name)
     return line === undefined ? [] : { ...variant, units: line.units }

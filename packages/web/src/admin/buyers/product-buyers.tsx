@@ -14,12 +14,14 @@ import { BuyerRows, describeTotal } from './buyer-rows.tsx'
 import { getBuyerSelection } from './buyer-selection.ts'
 import { GuestList } from './guest-list.tsx'
 import { createBuyerMatcher, groupBuyers, listVariants } from './guests.ts'
-import { fetchProductOrders, listOrderNumbers, type ProductOrder } from './product-orders.ts'
+import { fetchProductSales, listOrderNumbers, type ProductOrder, type ProductSales } from './product-orders.ts'
 import { ProductRefundDialog } from './product-refund-dialog.tsx'
 import { SelectionSummary } from './selection-summary.tsx'
 
 /** What a dialog acts on stays as it was when the dialog opened. */
 type OpenDialog = { name: 'email' | 'refund'; rows: readonly ProductOrder[]; leftOutCount: number }
+
+const noSales: ProductSales = { rows: [], replacements: new Map() }
 
 export function ProductBuyers({ product, href }: { product: ProductGroup; href: string }) {
   const [query, setQuery] = useState('')
@@ -28,11 +30,12 @@ export function ProductBuyers({ product, href }: { product: ProductGroup; href: 
   const allVariants = listVariants(product)
   const selection = getBuyerSelection(product)
   const { variants, skus } = selection
-  const { rows, error, reload } = useProductOrders(skus)
+  const { sales, error, reload } = useProductSales(skus)
+  const rows = sales?.rows ?? null
 
   if (route.value.action === 'print') return <GuestList title={product.title} variants={variants} backHref={href} />
 
-  const { guests, inCheckout, former } = groupBuyers(rows ?? [], variants)
+  const { guests, inCheckout, replaced, former } = groupBuyers(sales ?? noSales, variants)
   const selected = rows?.filter(selection.has) ?? []
   const leftOutCount = selection.countLeftOut(rows ?? [])
   const openDialog = (name: OpenDialog['name']) => () => setDialog({ name, rows: selected, leftOutCount })
@@ -94,6 +97,7 @@ export function ProductBuyers({ product, href }: { product: ProductGroup; href: 
         )}
         <BuyerRows title={t('Buyers')} rows={guests.filter(matches)} renderCheckbox={renderCheckbox} />
         <BuyerRows title={t('Still in checkout')} rows={inCheckout.filter(matches)} renderCheckbox={renderCheckbox} />
+        <BuyerRows title={t('Exchanged or replaced')} rows={replaced.filter(matches)} renderCheckbox={renderCheckbox} />
         <BuyerRows title={t('Returned or refunded')} rows={former.filter(matches)} renderCheckbox={renderCheckbox} />
       </div>
       {dialog?.name === 'email' && (
@@ -122,12 +126,12 @@ export function ProductBuyers({ product, href }: { product: ProductGroup; href: 
 }
 
 /**
- * `rows` is null while it loads, so that nobody acts on the orders of other variants, or on those from before a run.
+ * `sales` is null while it loads, so that nobody acts on the orders of other variants, or on those from before a run.
  */
-function useProductOrders(skus: readonly string[]) {
+function useProductSales(skus: readonly string[]) {
   const [loadCount, setLoadCount] = useState(0)
   const key = JSON.stringify([loadCount, skus])
-  const { data, error } = useAsyncData(async () => ({ key, rows: await fetchProductOrders(skus) }), [key])
+  const { data, error } = useAsyncData(async () => ({ key, sales: await fetchProductSales(skus) }), [key])
 
-  return { rows: data?.key === key ? data.rows : null, error, reload: () => setLoadCount(loadCount + 1) }
+  return { sales: data?.key === key ? data.sales : null, error, reload: () => setLoadCount(loadCount + 1) }
 }

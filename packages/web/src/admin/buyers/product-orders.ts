@@ -4,6 +4,8 @@ import { sumAmounts } from '@bazaar/contract/rules/money'
 import { isVoidPracticeSale } from '@bazaar/contract/rules/order-status'
 import { ApiRequestError, apiGet, requestConcurrently } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
+import { groupReplacements, type ReplacementsByOriginal } from '../orders/model/item-states.ts'
+import { fetchReplacementsFor } from '../orders/model/order-lookup.ts'
 import { loadSkusWithoutShipping, needsShipping } from '../orders/model/parcel-contents.ts'
 import { hasBeenCharged, isStillInShop } from '../orders/model/refund-plan.ts'
 import { getNotes } from '../shipping/ship-orders.ts'
@@ -15,6 +17,18 @@ const maxProductOrders = 10_000
 export interface ProductOrder {
   readonly order: OrderWithBuyer
   readonly plan: ProductRefundPlan
+}
+
+export interface ProductSales {
+  readonly rows: readonly ProductOrder[]
+  /** All replacements of these orders, including those that sent another variant or product. */
+  readonly replacements: ReplacementsByOriginal
+}
+
+export async function fetchProductSales(skus: readonly string[]): Promise<ProductSales> {
+  const rows = await fetchProductOrders(skus)
+  const replacements = await fetchReplacementsFor(rows.map(({ order }) => order))
+  return { rows, replacements: groupReplacements(replacements) }
 }
 
 /** The orders with any of these SKUs that are paid, or still may be, oldest first. */

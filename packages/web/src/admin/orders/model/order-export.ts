@@ -7,9 +7,9 @@ import { t } from '../../../shared/i18n.ts'
 import { decimalSeparator, formatTimeOfDay, toShopDate } from '../../state/format.ts'
 import { today } from '../../state/time-zone.ts'
 import { downloadCsv } from '../../ui/download.ts'
-import { describeAwaitedItems, getExchangedStates, groupReplacements } from './item-states.ts'
-import { cachedOrders, loadAwaitingReturnFor } from './order-cache.ts'
-import { getCustomerNumber, summarizeLines } from './order-helpers.ts'
+import { describeAwaitedItems, getExchangedStates, groupReplacements, summarizeKeptItems } from './item-states.ts'
+import { getCustomerNumber } from './order-helpers.ts'
+import { fetchReplacementsFor } from './order-lookup.ts'
 import { fetchOrderPage, newestCursor, type OrderListFilter, showsAwaitingReturn } from './order-query.ts'
 import { getOrderStatus } from './order-status.ts'
 
@@ -67,11 +67,12 @@ export async function exportOrders(query: OrderListFilter): Promise<void> {
   }
 
   const orders = [...ordersByNumber.values()]
-  await loadAwaitingReturnFor(orders)
-  const replacements = groupReplacements(new Map([...cachedOrders.peek(), ...ordersByNumber]))
+
+  // The filter may leave out an order's replacements, and its row must be the same whatever the filter is.
+  const replacements = groupReplacements(await fetchReplacementsFor(orders))
   const columns = listColumns(order => {
     const awaited = showsAwaitingReturn(query) ? describeAwaitedItems(order) : null
-    return awaited ?? summarizeLines(order, getExchangedStates(order, replacements))
+    return awaited ?? summarizeKeptItems(order, getExchangedStates(order, replacements))
   })
 
   const isUsed = ([, getValue]: Column) => orders.some(getValue)

@@ -80,9 +80,13 @@ export function isRefundedWithoutReturn(order: OrderDetails): boolean {
 }
 
 /** Lists what the customer keeps. If that's nothing, it lists what was taken back or never sent. */
-export function summarizeLines(order: OrderDetails, exchanged: readonly ItemState[] | null = null): string {
+export function summarizeLines(
+  order: OrderDetails,
+  exchanged: readonly ItemState[] | null = null,
+  keptLines = getUnreturnedLines(order),
+): string {
   const isCanceledSale = order.state === 'cancelled' && Boolean(order.paidAt)
-  const kept = isCanceledSale ? [] : getUnreturnedLines(order)
+  const kept = isCanceledSale ? [] : keptLines
   if (kept.length > 0) {
     const items = kept.map(({ title, units }) => formatUnits(title, units)).join(', ')
     return isRefundedWithoutReturn(order) ? t('Refunded: {items}', { items }) : items

@@ -1,6 +1,14 @@
-import type { OrderWithBuyer } from '@bazaar/contract'
-import { maxOrdersPerLookup } from '@bazaar/contract/api/limits'
-import { apiGet, catchApiError, requestConcurrently } from '../../../shared/api.ts'
+import type { OrderWithBuyer, UncheckedPath } from '@bazaar/contract'
+import { maxOrdersPerLookup, maxOrdersPerPage } from '@bazaar/contract/api/limits'
+import { getReplacedNumber, getReplacementReference } from '@bazaar/contract/rules/replacements'
+import {
+  ApiRequestError,
+  apiGet,
+  apiGetAll,
+  catchApiError,
+  requestConcurrently,
+  requestOnce,
+} from '../../../shared/api.ts'
 
 /** Fetches many orders at once. It leaves out only those that don't exist or are archived: any other failure throws. */
 export async function fetchOrders(numbers: readonly number[]): Promise<OrderWithBuyer[]> {
@@ -29,4 +37,45 @@ async function fetchOneByOne(numbers: readonly number[]): Promise<OrderWithBuyer
   })
 
   return orders
+}
+
+/** Searches by reference, and then checks each order, because an integration's order may have the same reference. */
+export async function fetchReplacements(original: number): Promise<OrderWithBuyer[]> {
+  const orders = await apiGetAll(`/orders?reference=${getReplacementReference(original)}&limit=${maxOrdersPerPage}`)
+  return orders.filter(order => getReplacedNumber(order) === original)
+}
+
+/** Fetches all replacements in the sales that these orders belong to. Only a shipped order can have been replaced. */
+export async function fetchReplacementsFor(orders: readonly OrderWithBuyer[]): Promise<OrderWithBuyer[]> {
+  const shipped = orders.filter(({ packed }) => packed)
+  const originals = new Set(shipped.map(order => getReplacedNumber(order) ?? order.number))
+  if (originals.size === 0) return []
+
+  // A replacement has a higher number than its original.
+  const oldest = [...originals].reduce((a, b) => Math.min(a, b))
+  const path = `/orders?replacement=true&limit=${maxOrdersPerPage}` as const
+
+  let replacements: OrderWithBuyer[] = []
+  const error = await catchApiError(async () => {
+    replacements = await apiGetAll(path, oldest, getUnlessFilterIsUnknown)
+  })
+  if (error === null) return replacements.filter(order => originals.has(getReplacedNumber(order) ?? 0))
+  if (!isUnknownFilter(error)) throw error
+
+  await requestConcurrently([...originals], async original => {
+    const fetched = await fetchReplacements(original)
+    replacements.push(...fetched)
+  })
+  return replacements
+}
+
+/** A leader or a frontend before version 1.12 can't list all replacements. */
+const isUnknownFilter = ({ reason }: ApiRequestError): boolean => reason === 'UPGRADING' || reason === 'INVALID'
+
+/** Like `apiGet`, which would keep retrying for as long as an older leader answers `UPGRADING`. */
+async function getUnlessFilterIsUnknown(path: UncheckedPath): Promise<unknown> {
+  const result = await requestOnce('GET', path)
+  if (!(result instanceof ApiRequestError)) return result
+  if (isUnknownFilter(result)) throw result
+  return apiGet(path)
 }

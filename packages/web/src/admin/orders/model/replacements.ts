@@ -1,11 +1,10 @@
 /** A replacement is a new order at no charge. The original order keeps the money. */
 import type { OrderDetails, OrderWithBuyer } from '@bazaar/contract'
-import { maxOrdersPerPage } from '@bazaar/contract/api/limits'
-import { getReplacedNumber, getReplacementReference, isReplaceable } from '@bazaar/contract/rules/replacements'
+import { getReplacedNumber, isReplaceable } from '@bazaar/contract/rules/replacements'
 import type { SentItem } from '@bazaar/contract/rules/sent-items'
-import { apiGetAll } from '../../../shared/api.ts'
 import { getShopDecimals } from '../../state/format.ts'
 import { cacheFetchedOrders, getCachedOriginal } from './order-cache.ts'
+import { fetchReplacements } from './order-lookup.ts'
 import { updateOrderIfUnchanged } from './order-updates.ts'
 import { needsShipping } from './parcel-contents.ts'
 
@@ -20,10 +19,8 @@ export function canReplace(order: OrderWithBuyer): boolean {
   return hasParcel && isReplaceable(original, original.buyer)
 }
 
-/** Searches by reference, and then checks each order, because an integration's order may have the same reference. */
 export async function loadReplacements(original: number): Promise<OrderWithBuyer[]> {
-  const orders = await apiGetAll(`/orders?reference=${getReplacementReference(original)}&limit=${maxOrdersPerPage}`)
-  const replacements = orders.filter(order => getReplacedNumber(order) === original)
+  const replacements = await fetchReplacements(original)
   if (replacements.length > 0) cacheFetchedOrders(replacements)
   return replacements
 }
