@@ -66,7 +66,7 @@ export function parseStackSettings(context: (key: string) => unknown, defaults: 
     /** The shop's environment variables, such as BAZAAR_CURRENCY. Includes only the settings that the user has set. */
     variables: collectEnvVariables(reader),
     instanceProfile,
-    /** The key pair that may log in with SSH, and the addresses it may connect from. Null if SSH is off. */
+    /** The addresses that may connect with SSH, or null if it's off. Without a key pair, it uses Instance Connect. */
     ssh: parseSsh(reader),
     /** An earlier instance's volume and its availability zone. Null for a new volume. */
     dataVolume: parseDataVolume(reader),
@@ -109,11 +109,12 @@ function parseRepository(reader: ContextReader, checkout: GitCheckout, isPrivate
   return reader.required('repository', checkout.repository ?? '', publicUrlPattern, rule)
 }
 
-function parseSsh(reader: ContextReader): { keyPair: string; from: string } | null {
-  reader.requireBothOrNeither('SSH', 'keyPair', 'sshFrom')
+function parseSsh(reader: ContextReader): { keyPair: string | null; from: string } | null {
   const keyPair = reader.get('keyPair')
+  if (keyPair !== null) reader.requireBothOrNeither('SSH', 'keyPair', 'sshFrom')
+
   const from = reader.optional('sshFrom', /^(\d{1,3}\.){3}\d{1,3}\/\d{1,2}$/, 'a CIDR block such as 192.0.2.7/32')
-  if (keyPair === null || from === null) return null
+  if (from === null) return null
 
   const prefixLength = Number(from.split('/')[1])
   if (prefixLength < minSshPrefixLength || prefixLength > 32) {
@@ -189,6 +190,9 @@ export const canonicalAccountId = '099720109477'
 
 /** The name pattern of the Ubuntu 24.04 images. The `*` stands for the build date. */
 export const ubuntuImagePattern = 'ubuntu/images/hvm-ssd-gp3/ubuntu-noble-24.04-amd64-server-*'
+
+/** The CIDR block of the firewall rules that are open to everyone. */
+export const anywhere = '0.0.0.0/0'
 
 /** The data volume's device name. Linux may show it under a different name. */
 export const dataDeviceName = '/dev/sdf'

@@ -2,12 +2,11 @@ import { CfnDeletionPolicy, CfnParameter, type CfnResource, Fn, Stack, Validatio
 import * as ec2 from 'aws-cdk-lib/aws-ec2'
 import * as iam from 'aws-cdk-lib/aws-iam'
 import { Construct } from 'constructs'
-import { canonicalAccountId, dataDeviceName, type StackSettings, ubuntuImagePattern } from './settings.ts'
+import { anywhere, canonicalAccountId, dataDeviceName, type StackSettings, ubuntuImagePattern } from './settings.ts'
 
 /** The root disk holds the system, 1 GiB of swap and two builds of the shop. */
 const rootDiskGiB = 10
 const diskDefaults = { volumeType: 'gp3', encrypted: true }
-const anywhere = '0.0.0.0/0'
 
 /** `userData` is the boot script. Changing it makes AWS restart the instance, but keeps its disks. */
 type ShopInstanceProps = StackSettings & { userData: string }
@@ -44,7 +43,7 @@ export class ShopInstance extends Construct {
         { deviceName: '/dev/sda1', ebs: { ...diskDefaults, volumeSize: rootDiskGiB, deleteOnTermination: true } },
       ],
       iamInstanceProfile: props.instanceProfile ?? this.#createProfile(props),
-      keyName: props.ssh?.keyPair,
+      keyName: props.ssh?.keyPair ?? undefined,
       availabilityZone: props.dataVolume?.zone,
     })
 
@@ -90,14 +89,15 @@ export class ShopInstance extends Construct {
       return { ipProtocol: 'tcp', fromPort: port, toPort: port, cidrIp, description }
     }
 
+    const shopRules = [allowTcp(port, anywhere, 'The shop')]
+    if (domain !== null) shopRules.push(allowTcp(443, anywhere, 'The shop, with HTTPS'))
+    const sshRules = ssh === null ? [] : [allowTcp(22, ssh.from, 'SSH for the owner')]
+
     return new ec2.CfnSecurityGroup(this, 'SecurityGroup', {
       // Changing this description would make CloudFormation replace the security group.
       groupDescription: 'Bazaar: the public port, and nothing else',
-      securityGroupIngress: [
-        allowTcp(port, anywhere, 'The shop'),
-        ...(domain === null ? [] : [allowTcp(443, anywhere, 'The shop, with HTTPS')]),
-        ...(ssh === null ? [] : [allowTcp(22, ssh.from, 'SSH for the owner')]),
-      ],
+      // Releases up to 1.11 fail in every command if they find SSH without a key pair, but they skip the first rule.
+      securityGroupIngress: ssh?.keyPair === null ? [...sshRules, ...shopRules] : [...shopRules, ...sshRules],
     })
   }
 

@@ -314,6 +314,22 @@ t.test('a running shop accepts its own key pair, image and replicas, and new add
   t.equal(await account.run(...toFlags(context)), 0, account.output)
 })
 
+t.test('a running shop without a key pair can get a shell, and keeps it until it is cleared', async t => {
+  const { sshFrom } = ssh
+  const account = await deployWith({})
+  t.equal(await account.run('--ssh-from', sshFrom), 0, account.output)
+  t.match(account.output, `  key pair: none, so SSH uses EC2 Instance Connect, from ${sshFrom}\n`)
+
+  const { errors, template } = await synthesize({ startedBy: 'bazaar' })
+  t.equal(errors, '')
+  t.hasStrict(readChoices(template), { sshFrom, keyPair: '' })
+
+  account.responses.GetTemplate = { TemplateBody: template }
+  account.context = {}
+  t.equal(readChoices((await synthesize()).template).sshFrom, sshFrom)
+  t.equal(readChoices((await synthesize({ context: { sshFrom: '' } })).template).sshFrom, '')
+})
+
 t.test('a replacement instance may have another key pair and image, but its volume keeps its replicas', async t => {
   terminateInstance(await deployWith({}))
 

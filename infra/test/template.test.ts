@@ -162,6 +162,28 @@ t.test('only the public ports are open, plus SSH for the configured addresses', 
   t.equal(getOnlyResource(getTemplate(context), 'AWS::EC2::Instance').Properties.KeyName, 'vockey')
 })
 
+t.test('sshFrom alone opens SSH for EC2 Instance Connect, and changes only the security group', async t => {
+  const sshFrom = '192.0.2.7/32'
+  const template = getTemplate({ sshFrom })
+  const listOtherResources = ({ Resources }: Template) =>
+    Object.entries(Resources).filter(([, { Type }]) => Type !== 'AWS::EC2::SecurityGroup')
+  t.strictSame(listOtherResources(template), listOtherResources(getTemplate()))
+
+  const rules = getOnlyResource(template, 'AWS::EC2::SecurityGroup').Properties.SecurityGroupIngress
+  const expectedRules = [
+    { FromPort: 22, ToPort: 22, CidrIp: sshFrom },
+    { FromPort: 80, ToPort: 80, CidrIp: '0.0.0.0/0' },
+  ]
+  assertShape(t, rules, expectedRules, 'the rule comes first, where releases up to 1.11 skip it')
+
+  const instance = { Ref: getLogicalId(template, 'AWS::EC2::Instance') }
+  const command = ['aws ec2-instance-connect ssh --region ', { Ref: 'AWS::Region' }, ' --instance-id ', instance]
+  t.strictSame(template.Outputs.Session?.Value, { 'Fn::Join': ['', [...command, ' --os-user ubuntu']] })
+
+  t.hasStrict(readChoices(JSON.stringify(template)), { sshFrom, keyPair: '' })
+  t.equal(readChoices(JSON.stringify(getTemplate({ port: '22' }))).sshFrom, '', "the shop's own rule isn't SSH")
+})
+
 t.test('the data volume outlives the instance and the stack, and can be reused', async t => {
   const retained = { DeletionPolicy: 'RetainExceptOnCreate', UpdateReplacePolicy: 'Retain' }
   const template = getTemplate()

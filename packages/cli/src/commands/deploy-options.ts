@@ -60,8 +60,8 @@ export const contextKeyDescriptions = {
     "SSM parameter with the owner's token, so that the token isn't lost with the volume (default: a token generated on the instance)",
   ...forwardedHelp,
   instanceProfile: 'name or ARN of an instance profile for Session Manager',
-  keyPair: 'key pair for SSH; requires --ssh-from',
-  sshFrom: 'CIDR block that may connect with SSH',
+  keyPair: "key pair for SSH; requires --ssh-from, and can't be added later",
+  sshFrom: 'CIDR block that may connect with SSH; without --key-pair, log in with EC2 Instance Connect',
   dataVolume: 'existing data volume to reuse; requires --zone (default: a new volume)',
   zone: "that volume's availability zone",
 } as const
