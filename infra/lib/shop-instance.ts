@@ -8,6 +8,9 @@ import { anywhere, canonicalAccountId, dataDeviceName, type StackSettings, ubunt
 const rootDiskGiB = 10
 const diskDefaults = { volumeType: 'gp3', encrypted: true }
 
+/** The T families from T2 on have CPU credits. The CDK's `isBurstable` doesn't know the newer ones, such as T8i. */
+const burstableTypePattern = /^t([2-9]|\d\d)/
+
 /** `userData` is the boot script. Changing it makes AWS restart the instance, but keeps its disks. */
 type ShopInstanceProps = StackSettings & { userData: string }
 
@@ -36,7 +39,7 @@ export class ShopInstance extends Construct {
       securityGroupIds: [this.#createSecurityGroup(props).attrGroupId],
       userData: Fn.base64(props.userData),
       // Under sustained load, a burstable instance is throttled instead of charged extra.
-      creditSpecification: type.isBurstable() ? { cpuCredits: 'standard' } : undefined,
+      creditSpecification: burstableTypePattern.test(props.instanceType) ? { cpuCredits: 'standard' } : undefined,
       // Only processes on the instance itself can read its credentials, and only with a session token.
       metadataOptions: { httpEndpoint: 'enabled', httpTokens: 'required', httpPutResponseHopLimit: 1 },
       blockDeviceMappings: [
@@ -50,6 +53,10 @@ export class ShopInstance extends Construct {
     Validations.of(this.instance).acknowledge(
       { id: 'CloudFormation-Validate::W9010', reason: 'a new image id would replace the instance' },
       { id: 'CloudFormation-Validate::W3010', reason: "the zone must match an existing volume's zone" },
+      {
+        id: 'CloudFormation-Validate::E3628',
+        reason: "the validator's list lacks newer types, and EC2 is asked anyway",
+      },
     )
 
     const instanceId = this.instance.ref

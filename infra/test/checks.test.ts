@@ -257,6 +257,8 @@ t.test('an account whose free tier lacks the default instance type is offered a 
 
   answer = ''
   t.equal(await chooseType(['t3.micro', 1024]), 't3.micro')
+  t.equal(await chooseType(['t8i.micro', 1024], ['t3.micro', 1024]), 't3.micro', "EC2's order doesn't count")
+  t.equal(await chooseType(['c7i-flex.large', 4096], ['t8i.micro', 1024]), 't8i.micro')
   answer = 'no'
   t.equal(await chooseType(['t3.micro', 1024]), 't2.micro')
 })

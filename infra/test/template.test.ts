@@ -142,8 +142,15 @@ t.test('the instance is a t2.micro that requires IMDSv2, with an encrypted disk 
 t.test('only burstable instance types get a credit specification', async t => {
   const credits = (instanceType: string) =>
     getOnlyResource(getTemplate({ instanceType }), 'AWS::EC2::Instance').Properties.CreditSpecification
-  for (const type of ['t2.micro', 't3.small', 't3a.nano']) t.strictSame(credits(type), { CPUCredits: 'standard' }, type)
-  for (const type of ['m5.large', 'c7i-flex.large']) t.equal(credits(type), undefined, type)
+  for (const type of ['t2.micro', 't3.small', 't3a.nano', 't8i.micro']) {
+    t.strictSame(credits(type), { CPUCredits: 'standard' }, type)
+  }
+  for (const type of ['m5.large', 'c7i-flex.large', 't1.micro', 'trn1.2xlarge']) t.equal(credits(type), undefined, type)
+})
+
+t.test("an instance type that is newer than the CDK's validator is accepted", async t => {
+  const instance = getOnlyResource(getTemplate({ instanceType: 't19z.micro' }), 'AWS::EC2::Instance')
+  t.hasStrict(instance.Properties, { InstanceType: 't19z.micro', CreditSpecification: { CPUCredits: 'standard' } })
 })
 
 t.test('only the public ports are open, plus SSH for the configured addresses', async t => {

@@ -24,7 +24,10 @@ export async function countZonesOffering(aws: AwsClient, instanceType: string, z
   return InstanceTypeOfferings.length
 }
 
-/** Returns the smallest x86 type in the account's free tier. Null if that tier is empty or includes `instanceType`. */
+/**
+ * Returns t3.micro if the account's free tier has it, and otherwise the tier's smallest x86 type. Null if the tier is
+ * empty or includes `instanceType`.
+ */
 export async function findFreeAlternative(aws: AwsClient, instanceType: string): Promise<string | null> {
   const Filters = [
     { Name: 'free-tier-eligible', Values: ['true'] },
@@ -34,7 +37,11 @@ export async function findFreeAlternative(aws: AwsClient, instanceType: string):
     ec2.paginateDescribeInstanceTypes(aws, { Filters }),
     page => page.InstanceTypes,
   )
-  if (InstanceTypes.some(({ InstanceType }) => InstanceType === instanceType)) return null
+  const isFree = (type: string) => InstanceTypes.some(({ InstanceType }) => InstanceType === type)
+  if (isFree(instanceType)) return null
+
+  // Other free types are just as small, and EC2 lists them in no fixed order.
+  if (isFree(fallbackInstanceType)) return fallbackInstanceType
 
   const getMemoryMiB = ({ MemoryInfo }: ec2.InstanceTypeInfo) => MemoryInfo?.SizeInMiB ?? 0
   return InstanceTypes.sort((a, b) => getMemoryMiB(a) - getMemoryMiB(b))[0]?.InstanceType ?? null
