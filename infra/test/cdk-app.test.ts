@@ -83,6 +83,23 @@ t.test("cdk deploy stops and names the cause whenever it can't read the last dep
   t.equal((await synthesize({ hasCredentials: false, isDeploying: false })).errors, '')
 })
 
+t.test('cdk deploy explains a denial as bazaar deploy does, whichever request is denied', async t => {
+  const reason = 'A policy forbids arn:aws:sts::123456789012:assumed-role/Role/me to do this'
+  const denial = Object.assign(new Error(reason), { name: 'UnauthorizedOperation', $metadata: { httpStatusCode: 403 } })
+  const explanation =
+    `AWS denied a request in us-east-1 (UnauthorizedOperation: ${reason}): check the permissions of your user or ` +
+    'role; in a Learner Lab: use a region that it allows, or start the lab and copy its new credentials'
+
+  for (const name of ['DescribeSecurityGroups', 'DescribeStacks', 'DescribeInstances']) {
+    createAccount().responses[name] = denial
+    t.equal((await synthesize()).errors, explanation, name)
+  }
+
+  createAccount().responses.DescribeSecurityGroups = new Error(reason)
+  const uncut = `can't read the last deployment in account ${accountId} (Error: ${reason}).`
+  t.equal((await synthesize()).errors, uncut, "the CDK would take a final parenthesis for a rule's name")
+})
+
 t.test("a first deployment goes ahead with a warning if the instance type can't be checked", async t => {
   for (const name of ['DescribeInstanceTypes', 'DescribeInstanceTypeOfferings']) {
     const account = createAccount()

@@ -3,6 +3,7 @@ import { parseSignInDigest } from '@bazaar/contract'
 import { applyNewStackDefaults, type StackSettings } from '../settings.ts'
 import type { SignInTarget } from '../sign-in.ts'
 import type { AwsClient } from './aws-client.ts'
+import { explainAwsError } from './aws-errors.ts'
 import type { Launcher } from './cdk-context.ts'
 import { type Choices, fetchDeployedChoices } from './deployed-choices.ts'
 import { DeployError, describeMissingVpc } from './error.ts'
@@ -56,8 +57,11 @@ async function connectToAccount(
   // The account is read from a VPC's default security group, so this region has no VPC at all.
   if (found === undefined) throw new DeployError(describeMissingVpc(aws.region))
 
-  const cause = found instanceof Error ? String(found) : `the credentials are for account ${found}`
   const advice = launcher === null ? '; if you pass --profile, --proxy or --ca-bundle-path, use npx cdk' : ''
+  const explained = found instanceof Error ? explainAwsError(found, aws.region) : null
+  if (explained instanceof DeployError) throw new DeployError(explained.message + advice)
+
+  const cause = found instanceof Error ? String(found) : `the credentials are for account ${found}`
   throw new Error(`can't read the last deployment in account ${environment.account} (${cause})${advice}`)
 }
 
