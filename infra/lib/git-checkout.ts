@@ -2,6 +2,8 @@ import { execFileSync } from 'node:child_process'
 
 export const installerDirectory = 'infra/instance'
 
+const publicRegistry = 'https://registry.npmjs.org'
+
 export type GitCheckout = ReturnType<typeof readGitCheckout>
 
 /** Reads the commit and the repository URL from git, and the package registry's URL from npm. */
@@ -21,6 +23,20 @@ export function readGitCheckout() {
     installerCommit: tryRun('git', 'rev-list', '-1', 'HEAD', '--', `:/${installerDirectory}`) || null,
     registry: registry.replace(/\/$/, ''),
   }
+}
+
+/**
+ * Returns a warning if the instance would get a registry only because this computer uses it, and null otherwise.
+ *
+ * @param chosen the `registry` option, from the user or from the stack's last deployment
+ */
+export function describeOtherRegistry(chosen: unknown, { registry }: GitCheckout): string | null {
+  if (chosen || registry === publicRegistry) return null
+
+  return (
+    `warning: the instance will install packages from ${registry}, as your npm configuration says. If that needs ` +
+    `your network or a token, pass --registry ${publicRegistry} (cdk: -c registry=${publicRegistry})`
+  )
 }
 
 /** Returns the full commit id for a branch, tag or abbreviated id. Null if this checkout has no such commit. */

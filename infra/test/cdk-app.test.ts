@@ -35,6 +35,8 @@ function terminateInstance(account: FakeAccount): void {
   }
 }
 
+const toFlags = (context: object) => Object.entries(context).flatMap(([key, value]) => [`--${toFlagName(key)}`, value])
+
 /** Runs the app as the CDK does. Returns the template, the stack's tags, and the errors that block a deployment. */
 async function synthesize({
   isDeploying = true,
@@ -151,6 +153,32 @@ t.test("a deployment warns if the remembered repository isn't origin, until it i
   t.match(account.output, warning)
   await account.run('update')
   t.match(account.output, warning)
+})
+
+t.test("a deployment warns if the instance gets the user's own npm registry without being told to", async t => {
+  const registry = 'https://npm.company.example'
+  const warning =
+    `warning: the instance will install packages from ${registry}, as your npm configuration says. If that needs ` +
+    'your network or a token, pass --registry https://registry.npmjs.org (cdk: -c registry=https://registry.npmjs.org)'
+  const account = createAccount()
+  const listWarnings = async (context = {}) => {
+    account.context = {}
+    t.equal(await account.run(...toFlags(context)), 0)
+    account.context = {}
+    await synthesize({ context })
+    return account.output.split('\n').filter(line => line.includes('registry'))
+  }
+
+  t.strictSame(await listWarnings(), [], "npm's own registry")
+  account.registry = registry
+  t.strictSame(await listWarnings(), [warning, warning], 'once from bazaar deploy, and once from cdk deploy')
+  t.strictSame(await listWarnings({ registry }), [], 'a chosen registry')
+
+  const { template } = await synthesize()
+  account.addStack()
+  account.responses.GetTemplate = { TemplateBody: template }
+  t.strictSame(await listWarnings(), [], 'the registry of the last deployment')
+  t.strictSame(await listWarnings({ registry: '' }), [warning, warning], 'a cleared registry')
 })
 
 t.test('a running shop refuses another volume, also after a rollback', async t => {
@@ -289,8 +317,6 @@ async function deployWith(context: object, outputs = {}) {
   account.context = {}
   return account
 }
-
-const toFlags = (context: object) => Object.entries(context).flatMap(([key, value]) => [`--${toFlagName(key)}`, value])
 
 for (const [deployed, context, change] of [
   [noSsh, ssh, 'key pair from none to mine'],

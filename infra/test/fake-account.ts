@@ -24,7 +24,7 @@ await mockModule(import.meta.resolve('../lib/context-file.ts'), {
   writeCdkContext: (context: FakeAccount['context']) => Object.assign(current, { context }),
 })
 await mockModule(import.meta.resolve('../lib/git-checkout.ts'), {
-  readGitCheckout: () => ({ commit, repository: 'https://git.example/shop', registry: 'https://npm.example' }),
+  readGitCheckout: () => ({ commit, repository: 'https://git.example/shop', registry: current.registry }),
   resolveCommit: () => null,
 })
 await mockModule(import.meta.resolve('../lib/deploy/commit-checks.ts'), {
@@ -39,6 +39,8 @@ export class FakeAccount {
   answer: string | null = null
   context: Record<string, unknown> = {}
   output = ''
+  /** The registry in the user's npm configuration. */
+  registry = 'https://registry.npmjs.org'
   /** The last command's requests by name, in the order in which they were first answered. */
   requests: Record<string, unknown> = {}
   /** By the name of an AWS operation, a program, or a path of the shop. An error is thrown instead of returned. */
