@@ -9,6 +9,8 @@ export type StackOutputs = Record<string, string | undefined>
 type SettingDefaults = GitCheckout & AwsDefaults
 type AwsDefaults = Record<'account' | 'region', string | undefined>
 
+export const defaultStackName = 'Bazaar'
+
 /** The shortest CIDR prefix allowed in `sshFrom`. A shorter one would open SSH to too many addresses. */
 const minSshPrefixLength = 8
 
@@ -79,7 +81,12 @@ export function parseStackLocation(context: (key: string) => unknown, defaults: 
   const { account } = defaults
   const region = reader.get('region') ?? defaults.region
   return {
-    stackName: reader.required('stack', 'Bazaar', /^[A-Za-z][A-Za-z0-9-]{0,127}$/, 'letters, digits and hyphens'),
+    stackName: reader.required(
+      'stack',
+      defaultStackName,
+      /^[A-Za-z][A-Za-z0-9-]{0,127}$/,
+      'letters, digits and hyphens',
+    ),
     /** The account and region. Null without credentials; the template can then be read, but not deployed. */
     environment: account === undefined || region === undefined ? null : { account, region },
   }

@@ -1,7 +1,7 @@
 /** Decides which of the CDK's context values count. The CDK merges its command line and three files into one set. */
 import type { ContextKey } from '@bazaar/cli/deploy'
-import { readCdkContext } from '../context-file.ts'
 import { describeContextTypos } from '../context-typos.ts'
+import { readSavedOptions } from '../saved-options.ts'
 import type { ConnectionOptions } from './aws-config.ts'
 import { omitSavedKeys, omitUserKeys } from './cdk-settings.ts'
 import type { Choices } from './deployed-choices.ts'
@@ -52,7 +52,7 @@ export function keepChoices(
   // A globally installed `cdk` doesn't say which values were passed. Assume so only for those that a shop can change.
   const isPassed = (key: string) => launcher?.contextKeys.includes(key) ?? !(isStandalone && fixedKeys.includes(key))
 
-  const saved = readCdkContext()
+  const saved: Record<string, unknown> = readSavedOptions()
   const isChosen = (key: string) => readContext(key) !== undefined && (isPassed(key) || readContext(key) !== saved[key])
 
   return key => {

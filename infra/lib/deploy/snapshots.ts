@@ -93,7 +93,8 @@ export async function restoreFromSnapshot(
   const { aws, settings, context } = deployment
   const instance = await aws.findInstance(settings.stackName)
   if (instance !== null) {
-    throw new DeployError(`${instance.id} still exists: run bazaar deploy destroy first, which keeps its volume`)
+    const destroyCommand = formatDeployCommand(deployment, 'destroy')
+    throw new DeployError(`${instance.id} still exists: run ${destroyCommand} first, which keeps its volume`)
   }
 
   const { zone } = await aws.describeSnapshot(snapshot)
@@ -104,5 +105,9 @@ export async function restoreFromSnapshot(
 ${formatDeployCommand(deployment, '--data-volume', id, '--zone', zone)}`)
   const restoredSettings = { ...settings, dataVolume: { id, zone } }
 
-  return deploy({ aws, settings: restoredSettings, context: { ...context, dataVolume: id, zone } }, 'any', prompt)
+  return deploy(
+    { ...deployment, settings: restoredSettings, context: { ...context, dataVolume: id, zone } },
+    'any',
+    prompt,
+  )
 }

@@ -41,7 +41,8 @@ const forwardedHelp = Object.fromEntries(
  * 4. Read it back from the template in `readChoices` in `infra/lib/deploy/deployed-choices.ts`. Otherwise, a later
  *    deployment that omits the option resets it to its default.
  * 5. Give it a value other than its default in `everyChoice` in `infra/test/choices.ts`, which tests step 4.
- * 6. Run `npm run update-help`.
+ * 6. If two stacks or regions must not share its value, list it in `infra/lib/saved-options.ts`.
+ * 7. Run `npm run update-help`.
  *
  * To pass on a setting that `bazaar up` already has, add it to `envSettings` above instead of steps 1 to 4.
  */
@@ -160,4 +161,7 @@ one, pass an empty value, as in --domain ''. A new stack with a domain defaults
 to --orders token.
 
 The settings and the sign-in code are saved in infra/cdk.context.json, which
-cdk deploy, cdk diff and cdk destroy also read.`
+cdk deploy, cdk diff and cdk destroy also read. They belong to the stack and
+region that were last deployed. Another stack doesn't inherit --database,
+--admin-token, --domain, --data-volume or --zone, and another region also leaves
+out --ami and --key-pair.`

@@ -1,0 +1,67 @@
+import type { ContextKey } from '@bazaar/cli/deploy'
+import {
+  describeLeftOut,
+  listForeignKeys,
+  readSavedOptions,
+  readSavedOwner,
+  recordSavedRegion,
+  type StackPlace,
+} from '../saved-options.ts'
+import type { Launcher, ReadContext } from './cdk-context.ts'
+import type { Choices } from './deployed-choices.ts'
+
+/** The CDK's context without another stack's options. The CDK merges the saved ones, whichever stack they belong to. */
+export class OwnContext {
+  readonly #readMerged: ReadContext
+  readonly #launcher: Launcher | null
+  readonly #saved = readSavedOptions()
+  readonly #region: string | undefined
+  readonly #owner: StackPlace | null
+  readonly #omittedKeys: readonly ContextKey[]
+
+  constructor(
+    readMerged: ReadContext,
+    stackName: string,
+    defaultRegion: string | undefined,
+    launcher: Launcher | null,
+  ) {
+    this.#readMerged = readMerged
+    this.#launcher = launcher
+    this.#region = String(readMerged('region') ?? '') || defaultRegion
+
+    const owner = readSavedOwner()
+    this.#owner = owner && { ...owner, region: owner.region ?? defaultRegion }
+
+    // A zone that was passed with another volume may equal the saved one.
+    this.#omittedKeys = listForeignKeys(this.#owner, { stackName, region: this.#region }).filter(
+      key => this.#isFromFile(key) && (key !== 'zone' || this.#isFromFile('dataVolume')),
+    )
+  }
+
+  read(key: string): unknown {
+    if (this.#omittedKeys.includes(key as ContextKey)) return undefined
+
+    // Without a key pair, `sshFrom` is saved under a key that the CDK doesn't take for it.
+    return this.#readMerged(key) ?? (key === 'sshFrom' ? this.#saved.sshFrom : undefined)
+  }
+
+  /** Names the saved options that the stack goes without. Returns null if there are none. */
+  describeLeftOut(deployed: Choices): string | null {
+    const missingKeys = this.#omittedKeys.filter(key => deployed[key] === undefined)
+    const message = describeLeftOut(missingKeys, this.#owner)
+    if (message === null || this.#launcher !== null) return message
+
+    // A globally installed `cdk` doesn't say which values were passed, so one that equals the saved one is omitted too.
+    return `${message}, with npx cdk if the value is the same`
+  }
+
+  /** Call this before saving a sign-in code, since one for another region may replace the one that tells the owner's. */
+  keepOwnerRegion(): void {
+    const ownerRegion = this.#owner?.region
+    if (ownerRegion !== undefined && ownerRegion !== this.#region) recordSavedRegion(ownerRegion)
+  }
+
+  #isFromFile(key: ContextKey): boolean {
+    return !this.#launcher?.contextKeys.includes(key) && this.#readMerged(key) === this.#saved[key]
+  }
+}
