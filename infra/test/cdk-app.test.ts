@@ -1,26 +1,12 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { toFlagName } from '@bazaar/contract'
-import { CloudAssembly } from 'aws-cdk-lib/cx-api'
 import t from 'tap'
-import { createTempDirectory } from '../../test/support/temp-directory.ts'
-import { FakeAccount, snapshotId, volumeId, zone } from './fake-account.ts'
+import { type FakeAccount, snapshotId, volumeId, zone } from './fake-account.ts'
+import { accountId, createAccount, deployWith, home, synthesize, toFlags } from './fake-cdk.ts'
 
-const { synthesizeApp } = await import('../lib/deploy/cdk-app.ts')
-const { readCdkContext } = await import('../lib/context-file.ts')
 const { readChoices, readImageId } = await import('../lib/deploy/deployed-choices.ts')
 const { readSignInCode } = await import('../lib/sign-in.ts')
-const accountId = '123456789012'
 const otherVolume = { dataVolume: 'vol-0000000a', zone: 'us-east-1e' }
-
-const home = createTempDirectory()
-process.env.HOME = home
-
-function createAccount() {
-  const account = new FakeAccount()
-  account.responses.DescribeSecurityGroups = { SecurityGroups: [{ OwnerId: accountId }] }
-  return account
-}
 
 /** Makes the stack's instance a terminated one. Its volume and `otherVolume` remain. */
 function terminateInstance(account: FakeAccount): void {
@@ -33,39 +19,6 @@ function terminateInstance(account: FakeAccount): void {
     const request = JSON.stringify(account.requests.DescribeVolumes)
     return { Volumes: volumes.filter(({ VolumeId }) => request.includes(VolumeId)) }
   }
-}
-
-const toFlags = (context: object) => Object.entries(context).flatMap(([key, value]) => [`--${toFlagName(key)}`, value])
-
-/** Runs the app as the CDK does. Returns the template, the stack's tags, and the errors that block a deployment. */
-async function synthesize({
-  isDeploying = true,
-  hasCredentials = true,
-  context = {},
-  userContext = {},
-  startedBy = 'npx',
-} = {}) {
-  // Validation takes most of the time, and template.test.ts covers it.
-  process.env.CDK_VALIDATION = 'false'
-  process.env.CDK_OUTDIR = createTempDirectory()
-  process.env.CDK_CONTEXT_JSON = JSON.stringify({
-    ami: 'ami-00000001',
-    ...userContext,
-    ...readCdkContext(),
-    ...context,
-  })
-  const launcher = startedBy === 'npx' ? { contextKeys: Object.keys(context), isDeploying } : null
-  const account = hasCredentials ? accountId : undefined
-  const directory = await synthesizeApp({
-    account,
-    region: 'us-east-1',
-    isStandalone: startedBy !== 'bazaar',
-    launcher,
-  })
-
-  const [{ messages, templateFile, tags }] = new CloudAssembly(directory).stacks
-  const errors = messages.filter(({ level }) => level === 'error').map(({ entry }) => entry.data)
-  return { errors: errors.join('\n'), template: readFileSync(join(directory, templateFile), 'utf8'), tags }
 }
 
 t.test("cdk deploy stops and names the cause whenever it can't read the last deployment", async t => {
@@ -306,17 +259,6 @@ t.test('the instance type is checked in the zone of the instance or its volume',
 
 const ssh = { keyPair: 'mine', sshFrom: '192.0.2.7/32' }
 const noSsh = { keyPair: '', sshFrom: '' }
-
-/** Returns an account with a running shop that was deployed with these settings. */
-async function deployWith(context: object, outputs = {}) {
-  const account = createAccount()
-  const { template } = await synthesize({ context })
-  account.addStack({ outputs })
-  account.responses.GetTemplate = { TemplateBody: template }
-  account.responses.DescribeKeyPairs = { KeyPairs: [{ KeyName: 'mine' }, { KeyName: 'other' }] }
-  account.context = {}
-  return account
-}
 
 for (const [deployed, context, change] of [
   [noSsh, ssh, 'key pair from none to mine'],
