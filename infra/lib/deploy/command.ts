@@ -31,7 +31,7 @@ async function runCommand(options: DeployOptions): Promise<number> {
     login: () => createSignInLink(deployment, prompt),
     logs: () => printInstanceLogs(deployment, options.lines),
     backup: () => backUpToSnapshot(deployment),
-    restore: () => restoreFromSnapshot(deployment, options.commandArgs[0], prompt),
+    restore: () => restoreFromSnapshot(deployment, options, prompt),
     bench: () => benchmarkDeployment(deployment, options.commandArgs),
     destroy: () => destroy(deployment, options),
   }

@@ -1,10 +1,19 @@
 import { setTimeout as sleep } from 'node:timers/promises'
+import type { DeployOptions } from '@bazaar/cli/deploy'
 import { CommandLineError, type promptUser } from '@bazaar/terminal'
 import type { AwsClient } from './aws-client.ts'
 import { deploy } from './deploy.ts'
+import type { Choices } from './deployed-choices.ts'
 import { type Deployment, formatDeployCommand, requireInstance } from './deployment.ts'
 import { DeployError } from './error.ts'
 import { recordBackup } from './shop-api.ts'
+import {
+  fetchRunningOptions,
+  formatSetOptions,
+  formatShopCommand,
+  getRequestedOptions,
+  shopOptionKeys,
+} from './shop-options.ts'
 
 /** How long a snapshot may take. A volume's first snapshot copies everything; later ones copy only the changes. */
 const snapshotTimeoutMs = 3_600_000
@@ -19,13 +28,20 @@ export async function backUpToSnapshot(deployment: Deployment): Promise<number> 
   const { id, volume } = instance
   if (volume === null) throw new DeployError(`${id} has no data volume`)
 
+  // The snapshot may take an hour, and another commit may be deployed meanwhile.
+  const running = await fetchRunningOptions(deployment)
   const snapshot = await aws.createSnapshot(volume, settings.stackName, instance.zone)
   console.log(`${snapshot} captures ${volume} as of now; AWS is copying it`)
   await waitForSnapshot(aws, snapshot)
+
+  const restoreCommand = formatShopCommand(deployment, running, 'restore', snapshot)
+  const advice = running ? 'Keep the second command' : "Add the shop's options to the second command"
   console.log(`${snapshot} is complete. To restore it on a new instance:
 
 ${formatDeployCommand(deployment, 'destroy')}     # keeps the current volume
-${formatDeployCommand(deployment, 'restore', snapshot)}`)
+${restoreCommand}
+
+${advice}, because the snapshot doesn't record the options or the commit.`)
 
   if (!(await recordBackup(instance.url, process.env.ADMIN_TOKEN))) {
     console.log(`
@@ -83,7 +99,7 @@ async function describeNewSnapshot(
 
 export async function restoreFromSnapshot(
   deployment: Deployment,
-  snapshot = 'none',
+  { commandArgs: [snapshot = 'none'], context: passed }: DeployOptions,
   prompt: typeof promptUser,
 ): Promise<number> {
   if (!/^snap-[0-9a-f]{8,17}$/.test(snapshot)) {
@@ -100,14 +116,31 @@ export async function restoreFromSnapshot(
   const { zone } = await aws.describeSnapshot(snapshot)
   if (zone === null) throw new DeployError(`${snapshot} has no zone tag: use a snapshot from bazaar deploy backup`)
 
+  const options = getRequestedOptions(deployment)
+  console.log(`restoring with ${formatSetOptions(options).join(' ')}; all other options have their defaults`)
+  if (!hasOwnOptions(deployment, passed)) console.error(describeMissingOptions(settings.stackName))
+
   const id = await aws.createVolume(snapshot, zone, settings.stackName)
   console.log(`restored ${snapshot} to ${id} in ${zone}; if a later step fails, continue with
-${formatDeployCommand(deployment, '--data-volume', id, '--zone', zone)}`)
+${formatShopCommand(deployment, options, '--data-volume', id, '--zone', zone)}`)
   const restoredSettings = { ...settings, dataVolume: { id, zone } }
 
   return deploy(
     { ...deployment, settings: restoredSettings, context: { ...context, dataVolume: id, zone } },
     'any',
     prompt,
+  )
+}
+
+/** The options that are inherited from another stack don't count, because they say nothing about this shop. */
+function hasOwnOptions({ deployed, context, isSavedForOther }: Deployment, passed: Choices): boolean {
+  const own = { ...deployed, ...(isSavedForOther ? passed : context) }
+  return shopOptionKeys.some(key => key !== 'commit' && own[key] !== undefined)
+}
+
+function describeMissingOptions(stackName: string): string {
+  return (
+    `warning: no options were passed, and none are saved for ${stackName}, so the shop comes back on plain HTTP. ` +
+    'To get the same shop, use the restore command that bazaar deploy backup printed'
   )
 }
