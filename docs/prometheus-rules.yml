@@ -31,6 +31,15 @@ groups:
         for: 30s
         labels: { severity: critical }
         annotations: { summary: "There is no leader, so orders fail with a 503. Replicas responding: {{ $value }}." }
+      - alert: BazaarTwoLeaders
+        # Servers are scraped at different moments, so a failover can show two leaders for one interval.
+        expr: count by (job, shop) (bazaar_leading == 1) > 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          {
+            summary: "{{ or $labels.shop $labels.job }} has {{ $value }} leaders, so its orders are split. Check that all servers use the same database.",
+          }
       - alert: BazaarProcessDown
         expr: bazaar_process_up == 0
         for: 1m

@@ -69,7 +69,7 @@ t.test('no tile of the dashboard is green without data', async t => {
 
 t.test('Prometheus scrapes the metrics and alerts when a replica is down', { skip: prometheusSkipReason }, async t => {
   const rulesPath = join(root, 'docs/prometheus-rules.yml')
-  const ruleTestFiles = ['alert-rules-test.yml', 'alert-rules-servers-test.yml', 'alert-rules-days-test.yml']
+  const ruleTestFiles = ['', '-servers', '-leaders', '-days'].map(name => `alert-rules${name}-test.yml`)
 
   // This is slow. Blocking the event loop meanwhile would leave `fetch` with connections that the shop has closed.
   const ruleTests = promisify(execFile)('promtool', ['test', 'rules', ...ruleTestFiles], {
