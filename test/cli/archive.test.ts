@@ -204,7 +204,7 @@ t.test('the documented steps archive completed orders and keep everything else e
   await t.test('the compressed directory still holds the old shop and its sales reports', async t => {
     await shop.runOrThrow('down')
     mkdirSync(join(shop.directory, 'unpacked'))
-    await shop.exec('tar', 'xzf', 'books.tar.gz', '-C', 'unpacked')
+    await shop.exec('tar', 'xzf', 'archive-2027-01-01/books.tar.gz', '-C', 'unpacked')
     shop.dataDirectory = join(shop.directory, 'unpacked/books')
 
     await shop.up()

@@ -1,4 +1,4 @@
-import { cpSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, globSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { createThreeNodes, startThreeNodes, withQuorum } from '../support/store/topologies.ts'
@@ -76,7 +76,7 @@ t.test("the guide's commands to resize keep the last order and the owner's token
   await a.runDocCommands('docs/operations/cluster.md', '## Change the number', { '--replicas 5': '--replicas 3' })
 
   const single = new TestShop(t)
-  single.dataDirectory = join(a.directory, 'resized')
+  single.dataDirectory = join(a.directory, globSync('resized-*[0-9]', { cwd: a.directory })[0])
   await single.up()
   t.equal(single.adminToken, a.adminToken)
   t.hasStrict(await single.getOrder(number), { name: 'LP', quantity: 2 })

@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs'
+import { globSync, readFileSync } from 'node:fs'
 import { hostname } from 'node:os'
 import t, { type Test } from 'tap'
 import { findPostgresBinDirectory } from '../../packages/lab/src/bench/comparison/postgres-server.ts'
@@ -51,7 +51,10 @@ t.test("the guide's steps restore a dump for two servers, and the lost orders ar
   await first.getOrder(4)
 
   for (const server of servers) await server.runOrThrow('down')
-  await first.runDocCommands(guide, '## Restore a dump')
+  const [dump] = globSync('shop-*.dump', { cwd: first.directory })
+  await first.runDocCommands(guide, '## Restore a dump', { DUMP: dump })
+  const oldDatabase = postgres.sql("SELECT datname FROM pg_database WHERE datname LIKE 'shop_before_%'")
+  t.equal(postgres.sql('SELECT count(*) FROM orders', oldDatabase), '4', 'the old database keeps the newer orders')
   for (const server of servers) await server.upInForeground()
 
   const alert = await waitForAlert(first, '2, 3, 4')

@@ -1,6 +1,6 @@
 import { matchesGlob } from 'node:path'
 import t from 'tap'
-import { docPaths, extractCommands, readRepoFile, repoRoot } from '../support/docs/markdown.ts'
+import { type DocCommand, docPaths, extractCommands, readRepoFile, repoRoot } from '../support/docs/markdown.ts'
 import { run } from '../support/exec.ts'
 
 /** What a guide's reader ends up with, although no command in the guide names it. */
@@ -10,17 +10,26 @@ const unnamedPaths = [
   'class-data/admin-token',
   'compose.override.yaml',
   'infra/cdk.context.json',
+  'shop-2026-12-20-0300.dump',
   'storefront-data/customers.json',
 ]
 
-const directoryPattern = /(?:--data |BAZAAR_DATA=|mkdir )(?:\.\/)?([a-z][\w-]*)(?=\s|$)/g
+const directoryPattern = /(?:--data |BAZAAR_DATA=|mkdir (?:-m 700 )?|mktemp -d )(?:\.\/)?([a-z][\w-]*)(?=[\s)]|$)/g
 const filePattern = /(?:bazaar backup |--json |--csv |--labels |--payments |file:\/\/| > )([a-z][\w.-]*)(?=\s|$)/g
 
 /** A file name without a directory, whose extension suggests a secret, a backup, or an export. */
 const privateFilePattern = /(?<=[\s`=])\w[\w.-]*\.(?:copy|store|dump|jsonl|gz|zip|sql|csv|key|pem)(?=[\s`])/g
 
+/** Fills in the dates, and the variables that earlier lines of the same code block have set. */
+function expandVariables({ line, precedingLines }: DocCommand): string {
+  const findValue = (name: string) => precedingLines.find(text => text.startsWith(`${name}=`))?.slice(name.length + 1)
+  return line
+    .replaceAll(/\$([A-Z]+)\b/g, (variable, name) => findValue(name) ?? variable)
+    .replaceAll('$(date +%F)', '2026-12-20')
+}
+
 function listGuidePaths(document: string): string[] {
-  const commands = extractCommands(document).map(({ line }) => line)
+  const commands = extractCommands(document).map(expandVariables)
   const findNames = (pattern: RegExp) =>
     commands.flatMap(line => Array.from(line.matchAll(pattern), ([, name]) => name))
 
@@ -47,8 +56,9 @@ async function runGit(...args: string[]): Promise<string[]> {
 }
 
 t.test('each way in which a guide names a file is found', async t => {
-  const directories = ['new-data', 'newer', 'token-change'].map(name => `${name}/admin-token`)
-  const expected = [...directories, 'all.copy', 'before.copy.store', 'cluster.key', 'database-url', 'shop.dump']
+  const directories = ['archive-2026-01-01', 'new-data', 'newer-XXXXXX', 'resized-2026-12-20', 'token-change']
+  const files = ['before.copy.store', 'cluster.key', 'database-url', 'move-2026-12-20.copy']
+  const expected = [...directories.map(name => `${name}/admin-token`), ...files]
   t.strictSame(
     expected.filter(path => !guidePaths.includes(path)),
     [],

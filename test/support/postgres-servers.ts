@@ -1,4 +1,6 @@
 import type { Test } from 'tap'
+import type { PostgresServer } from '../../packages/lab/src/bench/comparison/postgres-server.ts'
+import { readRepoFile } from './docs/markdown.ts'
 import { type ShopOptions, TestShop } from './test-shop.ts'
 import { waitFor } from './wait.ts'
 
@@ -18,4 +20,11 @@ export function findLeaderServer(servers: readonly TestShop[]): Promise<TestShop
     const responses = await Promise.all(servers.map(server => server.request('GET', '/cluster').catch(() => null)))
     return servers[responses.findIndex(response => response?.data?.leader?.startsWith('order-'))]
   })
+}
+
+/** Locks a database with the guide's statements. */
+export function lockDatabase(postgres: PostgresServer, name: string): void {
+  const [, section] = readRepoFile('docs/operations/postgresql.md').split('## Switch to a new database')
+  const statements = /```sql\n(.*?)```/s.exec(section)[1].replaceAll(/\bshop\b/g, name)
+  for (const statement of statements.trim().split('\n')) postgres.sql(statement, 'postgres')
 }

@@ -37,6 +37,25 @@ export class ReplicatedPostgresServer extends PostgresServer {
     this.run('pg_ctl', '-D', this.dataDirectory, '-w', 'promote')
   }
 
+  /** Returns a stopped server with a base backup of this one, for `recoverTo`. */
+  async takeBaseBackup(): Promise<ReplicatedPostgresServer> {
+    const copy = new ReplicatedPostgresServer(await findFreePort())
+    const connectionString = `host=127.0.0.1 port=${this.port} user=bazaar`
+    this.run('pg_basebackup', '-D', copy.dataDirectory, '-d', connectionString, '-c', 'fast', '--no-sync')
+    return copy
+  }
+
+  /** Starts a base backup of `original`, which replays its log up to a restore point and then becomes a primary. */
+  recoverTo(original: ReplicatedPostgresServer, restorePoint: string): void {
+    this.configure({
+      restore_command: `cp ${join(original.dataDirectory, 'pg_wal')}/%f %p`,
+      recovery_target_name: restorePoint,
+      recovery_target_action: 'promote',
+    })
+    writeFileSync(join(this.dataDirectory, 'recovery.signal'), '')
+    this.start()
+  }
+
   /** Advances the transaction ID until the server warns about wraparound on every write. */
   exhaustTransactionIds(): void {
     const nextId = 2 ** 31 - 30_000_000
