@@ -68,8 +68,8 @@ export function startFrontendProcess({
       const json = hit ?? (await cache.fetch(product))
       return json === null ? null : (JSON.parse(json) as { data: Product }).data
     },
-    products: async () => (JSON.parse(String(await cache.getListJson())) as { data: Product[] }).data,
-    page: (after: string | undefined, limit: number) => cache.fetchPage({ after, limit }),
+    products: async () => (JSON.parse(String(await cache.lists.getListJson())) as { data: Product[] }).data,
+    page: (after: string | undefined, limit: number) => cache.lists.fetchPage({ after, limit }),
   })
 
   const run = async (): Promise<void> => {

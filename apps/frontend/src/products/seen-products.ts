@@ -70,6 +70,10 @@ export class ProductState {
     this.index = index
   }
 
+  get name(): string {
+    return this.#product.name
+  }
+
   /** The response body as JSON. Built lazily, because a product often changes again before anyone requests it. */
   get json(): string {
     this.#json ??= JSON.stringify({ data: this.#product })

@@ -166,7 +166,7 @@ tap.test('a lookup only waits for changes to its own product and for lists that 
     t.equal(catalog.lastRequest(name).index, index, name)
   }
 
-  const list = cache.getListJson()
+  const list = cache.lists.getListJson()
   await flushPromises()
   t.equal(catalog.lastRequest(null).index, 40, 'a list is as new as the latest known change')
 
@@ -188,7 +188,7 @@ tap.test('lookups stay current when there are too many products to track individ
 
 tap.test('when tracking overflows, the common index is the newest one that was tracked', async t => {
   const { cache, catalog, look } = setUpCache()
-  const list = cache.getListJson()
+  const list = cache.lists.getListJson()
   await flushPromises()
   for (let index = 1; index <= 4096; index++) cache.onChange({ index: 100 + index, name: `P${index}` })
   cache.applyCommandResult({ ...buyTux, name: 'late' }, bought(50, undefined, 'late'))
@@ -466,7 +466,7 @@ tap.test('a list requests the highest seen index, refreshes the cache, and overt
   const fox = look('Fox')
   cache.applyCommandResult({ ...buyTux, name: 'Other' }, bought(12, undefined, 'Other'))
 
-  const list = cache.getListJson()
+  const list = cache.lists.getListJson()
   await flushPromises()
   t.equal(catalog.lastRequest(null).index, 12)
 
@@ -483,7 +483,7 @@ tap.test('a list requests the highest seen index, refreshes the cache, and overt
   cache.onChange({ index: 15, name: 'Tux' })
   t.equal(cache.get('Tux'), undefined)
 
-  const late = cache.getListJson()
+  const late = cache.lists.getListJson()
   await flushPromises()
   cache.applyCommandResult(buyTux, bought(17, 2))
   catalog.lastRequest(null).respondWithList({ index: 16, data: [tux(3)] })
@@ -493,14 +493,14 @@ tap.test('a list requests the highest seen index, refreshes the cache, and overt
 
 tap.test('all clients share the same list buffer until a product changes', async t => {
   const { cache, catalog } = setUpCache()
-  const list = cache.getListJson()
+  const list = cache.lists.getListJson()
   await flushPromises()
   catalog.lastRequest(null).respondWithList({ index: 12, data: [tux(5)] })
 
   const bytes = await list
-  t.equal(await cache.getListJson(), bytes)
+  t.equal(await cache.lists.getListJson(), bytes)
   cache.onChange({ index: 13 })
-  const next = cache.getListJson()
+  const next = cache.lists.getListJson()
   await flushPromises()
   t.equal(catalog.lastRequest(null).index, 13)
 
@@ -510,11 +510,11 @@ tap.test('all clients share the same list buffer until a product changes', async
 
 tap.test('concurrent list requests share one read, and later ones start a new read', async t => {
   const { cache, catalog } = setUpCache()
-  const first = [cache.getListJson(), cache.getListJson()]
+  const first = [cache.lists.getListJson(), cache.lists.getListJson()]
   await flushPromises()
   cache.applyCommandResult(buyTux, bought(11, 4))
 
-  const later = [cache.getListJson(), cache.getListJson()]
+  const later = [cache.lists.getListJson(), cache.lists.getListJson()]
   await flushPromises()
   t.equal(catalog.requests.length, 1)
 
@@ -534,7 +534,7 @@ tap.test('a page of products is as new as anything served, and later lookups are
   await fill(10, named('Fox', 5))
   cache.onChange({ index: 12, name: 'Yak' })
 
-  const page = cache.fetchPage({ limit: 1 })
+  const page = cache.lists.fetchPage({ limit: 1 })
   t.equal(catalog.lastRequest(null).index, 12)
   catalog.lastRequest(null).respondWithList({ index: 13, data: [tux(3)] })
   t.strictSame(await page, { data: [tux(3)], next: null })
@@ -634,14 +634,14 @@ tap.test('a restarted frontend serves no lookups until it knows what was acknowl
   const restarted = new ProductCache(new CatalogPool([catalog], clock), clock)
   restarted.open(30)
 
-  const list = restarted.getListJson()
+  const list = restarted.lists.getListJson()
   await flushPromises()
   t.equal(catalog.lastRequest(null).index, 30, 'a list is no older')
 
   catalog.lastRequest(null).respondWithList({ index: 30, data: [] })
   await list
   const unopened = new ProductCache(new CatalogPool([catalog], clock, { lookupDeadlineMs: 1000 }), clock)
-  const rejected = t.rejects(unopened.getListJson(), { name: 'BazaarError', reason: 'NO_QUORUM' })
+  const rejected = t.rejects(unopened.lists.getListJson(), { name: 'BazaarError', reason: 'NO_QUORUM' })
   await clock.advance(1100)
   await rejected
 })
@@ -717,7 +717,7 @@ tap.test('the number of lookups waiting for a catalog is bounded', async t => {
   const { cache, catalog } = setUpCache({ maxPendingFetches: 2 })
   const responses = ['A', 'B'].map(name => cache.fetch(name))
   await t.rejects(cache.fetch('C'), { name: 'BazaarError', reason: 'OVERLOADED' })
-  await t.rejects(cache.getListJson(), { name: 'BazaarError', reason: 'OVERLOADED' })
+  await t.rejects(cache.lists.getListJson(), { name: 'BazaarError', reason: 'OVERLOADED' })
 
   for (const { respond } of catalog.requests) respond({ index: 10, data: null })
   await Promise.all(responses)
@@ -763,7 +763,7 @@ tap.test("the staff's list is never served to the public, nor the public's to st
   const { cache, catalog } = setUpCache()
   for (const forStaff of [true, false, true]) {
     const data = [forStaff ? { ...tux(5), onShelf: 7 } : tux(5)]
-    const list = cache.getListJson({ forStaff })
+    const list = cache.lists.getListJson({ forStaff })
     await flushPromises()
     catalog.lastRequest(null).respondWithList({ index: 10, data })
     t.strictSame(JSON.parse(String(await list)), { data })
@@ -773,9 +773,9 @@ tap.test("the staff's list is never served to the public, nor the public's to st
 tap.test('a read by staff replaces an older cached product, without caching what only staff may see', async t => {
   const product = { ...tux(4), onShelf: 7, sku: 'T-1' }
   const listReads: [read: (cache: ProductCache) => Promise<unknown>, cached?: string][] = [
-    [cache => cache.getListJson({ forStaff: true })],
-    [cache => cache.fetchPage({ limit: 5, forStaff: true }), json(tux(4))],
-    [cache => cache.fetchPage({ limit: 5, forStaff: true, offSale: true })],
+    [cache => cache.lists.getListJson({ forStaff: true })],
+    [cache => cache.lists.fetchPage({ limit: 5, forStaff: true }), json(tux(4))],
+    [cache => cache.lists.fetchPage({ limit: 5, forStaff: true, offSale: true })],
   ]
   for (const [read, cached] of listReads) {
     const { cache, catalog, fill } = setUpCache()
@@ -805,7 +805,7 @@ tap.test("the admin's request for changes evicts only the products that the cach
     { ...tux(4), onShelf: 7, index: 13 },
     { ...fox, onShelf: 2, index: 9 },
   ]
-  const reading = cache.getStaffProductsJson(8)
+  const reading = cache.lists.getStaffProductsJson(8)
   t.equal(catalog.lastRequest(null).index, 12, 'the catalog must have everything that this frontend has announced')
   catalog.lastRequest(null).respondWithList({ index: 15, data })
 
@@ -817,7 +817,7 @@ tap.test("the admin's request for changes evicts only the products that the cach
 
 tap.test('admin tabs that connect together share one list', async t => {
   const { cache, catalog } = setUpCache()
-  const readings = [cache.getStaffProductsJson(0), cache.getStaffProductsJson(0)]
+  const readings = [cache.lists.getStaffProductsJson(0), cache.lists.getStaffProductsJson(0)]
   await flushPromises()
   t.equal(catalog.requests.length, 1)
 
@@ -833,7 +833,7 @@ tap.test("after the admin's first list or a long update, no lookup is older than
   ] as const) {
     const { cache, catalog, fill } = setUpCache()
     await fill(10, tux(5))
-    const reading = cache.getStaffProductsJson(after)
+    const reading = cache.lists.getStaffProductsJson(after)
     await flushPromises()
     catalog.lastRequest(null).respondWithList({ index: 15, data: [...data] })
 

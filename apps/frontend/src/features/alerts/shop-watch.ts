@@ -42,7 +42,7 @@ export interface ShopWatchDeps extends BackgroundDeps {
   readonly access: Pick<AccessControl, 'ordersRequireToken'>
   readonly shared: SharedState
   readonly cluster: ClusterMonitor
-  readonly cache: Pick<ProductCache, 'isOpen' | 'getListJson'>
+  readonly cache: Pick<ProductCache, 'isOpen' | 'lists'>
   readonly store: Pick<StoreHooks, 'exists' | 'isLocked' | 'checkConnection'>
   readonly backupTracker: BackupTracker
   readonly dataDirectory: string
@@ -184,7 +184,7 @@ export class ShopWatch {
     if (catalog.products > sampleNames.size || pathExists(localFilePath(dataDirectory, 'seedProducts'))) return true
     if (!cache.isOpen) return undefined
 
-    const json = await cache.getListJson().catch(rethrowUnexpected)
+    const json = await cache.lists.getListJson().catch(rethrowUnexpected)
     const products: Product[] | undefined = json && JSON.parse(json.toString()).data
     return products?.some(({ name }) => !sampleNames.has(name))
   }
