@@ -79,7 +79,7 @@ export class ProductLists {
       const { index, data } = await ask((catalog, options) =>
         catalog.listProductsJSON({ index: minIndex, forStaff }, options),
       )
-      this.#cache.recordSeenList(index, () => (forStaff ? [] : parseStates(data, index)))
+      this.#cache.recordSeenList(index, () => parseStates(data, index, { forStaff }))
 
       const bytes = Buffer.concat([Buffer.from('{"data":'), data, Buffer.from('}')])
       if (!forStaff && this.#cache.isCoveredByFeed(index)) this.#cachedList = { index, bytes: new WeakRef(bytes) }
@@ -102,7 +102,9 @@ export class ProductLists {
           : catalog.listStaffProductsJSON(after, minIndex, options),
       )
 
-      if (after === undefined || data.length > maxParsedListBytes) {
+      if (after === undefined) {
+        this.#cache.recordSeenList(index, () => parseStates(data, index, { forStaff: true }))
+      } else if (data.length > maxParsedListBytes) {
         this.#cache.recordSeenList(index, () => [])
       } else {
         // Use each product's own index. The response's would evict unchanged products whenever an admin tab polls.
@@ -116,9 +118,11 @@ export class ProductLists {
 }
 
 /** Returns the states in a list of active products, or none if the list is too long to parse. */
-function parseStates(list: Buffer, index: number): ProductState[] {
+function parseStates(list: Buffer, index: number, { forStaff }: { forStaff: boolean }): ProductState[] {
   if (list.length > maxParsedListBytes) return []
 
   const products: Product[] = JSON.parse(list.toString())
-  return products.map(product => new ProductState(product, index))
+  return products.map(product =>
+    forStaff ? ProductState.fromStaffProduct(product, index) : new ProductState(product, index),
+  )
 }

@@ -1,4 +1,4 @@
-import type { Product } from '@bazaar/contract'
+import { type Product, toPublicProduct } from '@bazaar/contract'
 
 /** How many products are tracked individually. Beyond that, they're all replaced by one common log index. */
 const maxTrackedProducts = 4096
@@ -64,10 +64,20 @@ export class ProductState {
   index: number
   #product: Product
   #json: string | null = null
+  /** The product with its staff-only fields. Null unless this state comes from a read by staff. */
+  #staffProduct: Product | null = null
+  #staffJson: string | null = null
 
   constructor(product: Product, index: number) {
     this.#product = product
     this.index = index
+  }
+
+  /** Creates a state from a product that has its staff-only fields. They appear only in `staffJson`. */
+  static fromStaffProduct(product: Product, index: number): ProductState {
+    const state = new ProductState(toPublicProduct(product.name, { ...product, balance: product.quantity }), index)
+    state.#staffProduct = product
+    return state
   }
 
   get name(): string {
@@ -80,9 +90,19 @@ export class ProductState {
     return this.#json
   }
 
+  /** The response body for staff, or undefined if this state lacks the staff-only fields. */
+  get staffJson(): string | undefined {
+    if (this.#staffProduct === null) return undefined
+
+    this.#staffJson ??= JSON.stringify({ data: this.#staffProduct })
+    return this.#staffJson
+  }
+
   update(newer: ProductState): void {
     this.#product = newer.#product
     this.index = newer.index
     this.#json = null
+    this.#staffProduct = newer.#staffProduct
+    this.#staffJson = null
   }
 }

@@ -1,52 +1,12 @@
 import { fetchReadIndex, type ReplicaClients, slowCallMs } from '@bazaar/client'
-import {
-  BazaarError,
-  type Command,
-  type CommandSuccess,
-  ConnectionError,
-  type OrderRecord,
-  type Product,
-} from '@bazaar/contract'
+import { BazaarError, type Command, ConnectionError, type OrderRecord, type Product } from '@bazaar/contract'
 import tap from 'tap'
 import { flushPromises, ManualClock } from '../../../../packages/contract/test/manual-clock.ts'
-import type { CacheLimits } from '../../src/products/cache.ts'
 import { ProductCache } from '../../src/products/cache.ts'
 import { CatalogPool } from '../../src/products/catalog-pool.ts'
 import { consumeChangeFeed } from '../../src/products/change-feed.ts'
 import { FakeCatalog } from '../fixtures/fake-catalog.ts'
-
-const tux = (quantity: number): Product => ({ name: 'Tux', price: 25.99, quantity })
-const json = (product: Product) => JSON.stringify({ data: product })
-const buyTux = { type: 'buy', key: 'k', name: 'Tux', quantity: 1 } as const
-
-/** An order's result at this log index. It has the remaining stock, unless the order was a retry. */
-const bought = (index: number, stock?: number, name = 'Tux'): CommandSuccess => {
-  const order = { number: 1, name, type: 'buy', quantity: 1, price: 25.99 } as const
-  return stock === undefined ? { index, order } : { index, order, stock }
-}
-
-/** Creates a cache that opens at index 10, with a change feed that starts there. */
-function setUpCache(limits: Partial<CacheLimits> = {}) {
-  const clock = new ManualClock()
-  const catalog = new FakeCatalog()
-  const cache = new ProductCache(new CatalogPool([catalog], clock), clock, limits)
-  cache.open(10)
-  cache.onFeedConnected({ index: 10 })
-
-  /** Looks up the product in the cache or the catalog. The result is undefined until the catalog responds. */
-  const look = (name = 'Tux') => {
-    const hit = cache.get(name)
-    return hit === undefined ? cache.fetch(name) : Promise.resolve(hit)
-  }
-
-  const fill = async (index: number, product: Product) => {
-    const result = look(product.name)
-    catalog.lastRequest(product.name).respond({ index, data: product })
-    return result
-  }
-
-  return { clock, catalog, cache, look, fill }
-}
+import { bought, buyTux, json, setUpCache, tux } from '../fixtures/product-cache.ts'
 
 tap.test('a product is fetched once and then served from the cache', async t => {
   const { cache, catalog, fill } = setUpCache()
@@ -770,30 +730,34 @@ tap.test("the staff's list is never served to the public, nor the public's to st
   }
 })
 
-tap.test('a read by staff replaces an older cached product, without caching what only staff may see', async t => {
-  const product = { ...tux(4), onShelf: 7, sku: 'T-1' }
-  const listReads: [read: (cache: ProductCache) => Promise<unknown>, cached?: string][] = [
-    [cache => cache.lists.getListJson({ forStaff: true })],
-    [cache => cache.lists.fetchPage({ limit: 5, forStaff: true }), json(tux(4))],
-    [cache => cache.lists.fetchPage({ limit: 5, forStaff: true, offSale: true })],
-  ]
-  for (const [read, cached] of listReads) {
+tap.test(
+  'a read by staff replaces an older cached product, without showing the public what only staff may see',
+  async t => {
+    const product = { ...tux(4), onShelf: 7, sku: 'T-1' }
+    const listReads: [read: (cache: ProductCache) => Promise<unknown>, cached?: string][] = [
+      [cache => cache.lists.getListJson({ forStaff: true }), json(tux(4))],
+      [cache => cache.lists.getStaffProductsJson(), json(tux(4))],
+      [cache => cache.lists.fetchPage({ limit: 5, forStaff: true }), json(tux(4))],
+      [cache => cache.lists.fetchPage({ limit: 5, forStaff: true, offSale: true })],
+    ]
+    for (const [read, cached] of listReads) {
+      const { cache, catalog, fill } = setUpCache()
+      await fill(10, tux(5))
+      const reading = read(cache)
+      await flushPromises()
+      catalog.lastRequest(null).respondWithList({ index: 11, data: [product] })
+      await reading
+      t.equal(cache.get('Tux'), cached)
+    }
+
     const { cache, catalog, fill } = setUpCache()
     await fill(10, tux(5))
-    const reading = read(cache)
-    await flushPromises()
-    catalog.lastRequest(null).respondWithList({ index: 11, data: [product] })
-    await reading
-    t.equal(cache.get('Tux'), cached)
-  }
-
-  const { cache, catalog, fill } = setUpCache()
-  await fill(10, tux(5))
-  const reading = cache.fetchForStaff('Tux')
-  catalog.lastRequest('Tux').respond({ index: 11, data: product })
-  t.strictSame(await reading, product)
-  t.equal(cache.get('Tux'), undefined)
-})
+    const reading = cache.fetchForStaff('Tux')
+    catalog.lastRequest('Tux').respond({ index: 11, data: product })
+    t.strictSame(await reading, product)
+    t.equal(cache.get('Tux'), json(tux(4)))
+  },
+)
 
 tap.test("the admin's request for changes evicts only the products that the cache has in an older state", async t => {
   const { cache, catalog, fill } = setUpCache()
@@ -825,10 +789,10 @@ tap.test('admin tabs that connect together share one list', async t => {
   t.equal(await readings[0], await readings[1])
 })
 
-tap.test("after the admin's first list or a long update, no lookup is older than the response", async t => {
+tap.test("after the admin's long list or long update, no lookup is older than the response", async t => {
   const longUpdate = Array.from({ length: 3000 }, (_, place) => ({ ...tux(1), name: `P${place}`, index: 9 }))
   for (const [after, data] of [
-    [undefined, [tux(4)]],
+    [undefined, longUpdate],
     [8, longUpdate],
   ] as const) {
     const { cache, catalog, fill } = setUpCache()
