@@ -59,11 +59,13 @@ export function startFrontendProcess({
       const includeKey = !('withKey' in query) || query.withKey
       return { order: order === null ? null : toOrderDetails(order, includeKey, '') }
     },
-    async product(product: string) {
-      const hit = cache.get(product)
+    async product(product: string, forStaff: boolean) {
+      const hit = forStaff ? cache.getForStaff(product) : cache.get(product)
       if (hit !== undefined && !feedMonitor.isAlive) {
         world.safetyMonitor.reportViolation(`I7: ${name} used its cache while the feed was down`)
       }
+
+      if (hit === undefined && forStaff) return cache.fetchForStaff(product)
 
       const json = hit ?? (await cache.fetch(product))
       return json === null ? null : (JSON.parse(json) as { data: Product }).data

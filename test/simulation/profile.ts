@@ -28,6 +28,8 @@ export interface SimulationProfile {
   readonly faultCount: number
   /** How many clients write records. With none, the log keeps an older format. */
   readonly recordClients: number
+  /** How many clients look up products with a token. */
+  readonly staffClients: number
 }
 
 const plainOrdersOnly = { cart: 0, changeOrder: 0, withdraw: 0, limit: 0 }
@@ -79,5 +81,6 @@ export function generateProfile(random: Random): SimulationProfile {
     loadDurationMs: random.between(1000, 4000),
     faultCount: random.pick([4, 8, 12, 20]),
     recordClients: random.pick([0, 1, 3]),
+    staffClients: 1,
   }
 }

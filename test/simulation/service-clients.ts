@@ -57,8 +57,13 @@ export function createReplicaClient({ orderRpc, logStreams }: World, caller: Pro
 /** Simulates the `CatalogClient` that the process `caller` uses to reach the catalog `name`. */
 export function createCatalogClient({ catalogRpc, changeStreams }: World, caller: ProcessInstance, name: string) {
   return {
-    product: (product: string, index: number, options?: RequestOptions): Promise<ReadResult<Product | null>> =>
-      catalogRpc.call(caller, name, getChannelTimeoutMs(options), service => service.product(product, index)),
+    product: (
+      product: string,
+      index: number,
+      options?: RequestOptions,
+      forStaff = false,
+    ): Promise<ReadResult<Product | null>> =>
+      catalogRpc.call(caller, name, getChannelTimeoutMs(options), service => service.product(product, index, forStaff)),
     listProductsJSON: ({ index }: FullListOptions, options?: RequestOptions): Promise<ReadResult<Buffer>> =>
       catalogRpc
         .call(caller, name, options?.timeoutMs ?? requestTimeoutMs, service => service.list(index))

@@ -20,6 +20,8 @@ export interface ShopClientOptions {
   readonly random: Random
   readonly history: History
   readonly frontends: readonly string[]
+  /** Whether lookups of single products are sent with a token, so that they show the staff-only fields. */
+  readonly hasToken: boolean
   /** Called when a request got no response in time. */
   readonly onTimeout: (frontend: string, sinceMs: number) => void
   /** Called when a request failed because the shop was unavailable. */
@@ -46,15 +48,16 @@ export class ShopClient {
 
   /** Looks up a product. Returns null if it doesn't exist, and undefined if the shop is unavailable. */
   async getProduct(name: string, frontend = this.#pickFrontend()): Promise<Product | null | undefined> {
-    const { history, world } = this.#options
+    const { history, world, hasToken } = this.#options
     const invoked = world.scheduler.now
     const response = await this.#sendLookup(frontend, `${name}?`, async service => ({
-      product: await service.product(name),
+      product: await service.product(name, hasToken),
     }))
     if (response === undefined) return undefined
 
-    history.lookups.push({ frontend, name, invoked, returned: world.scheduler.now, product: response.product })
-    return response.product
+    const { product } = response
+    history.lookups.push({ frontend, name, invoked, returned: world.scheduler.now, product, hasToken })
+    return product
   }
 
   /** Looks up all products at once. */

@@ -19,6 +19,7 @@ import { Scheduler } from './scheduler.ts'
 import { ShopClient } from './shop-client.ts'
 import { Shopper } from './shopper.ts'
 import { planSlowRun, slowRun } from './slowness.ts'
+import { StaffClient } from './staff-client.ts'
 import { SimulatedSupervisor } from './supervisor.ts'
 import { Trace } from './trace.ts'
 import { createWorld, type World } from './world.ts'
@@ -51,7 +52,7 @@ export interface SimulationResult {
   readonly shortages: number
 }
 
-type Client = Shopper | RecordClient
+type Client = Shopper | RecordClient | StaffClient
 
 /** How long the system may take to start, and to settle after the last fault, in ms. */
 const settleTimeoutMs = 30_000
@@ -103,10 +104,9 @@ class SimulationRun {
 
   constructor({ seed, plan, profile: overrides, bug = {}, slow = false, withMessages = false }: SimulationOptions) {
     const random = new Random(seed)
-    const skipsRecords = Object.keys(bug).length > 0 && bug.records === undefined
     this.#isSlow = slow || bug.slow === true
     const generate = this.#isSlow ? generateSlowProfile : generateProfile
-    const profile = { ...generate(random.fork('profile')), ...(skipsRecords && { recordClients: 0 }), ...overrides }
+    const profile = { ...generate(random.fork('profile')), ...omitUnneededClients(bug), ...overrides }
     const scheduler = new Scheduler()
     const trace = new Trace(() => scheduler.now, withMessages)
     this.#random = random
@@ -149,7 +149,7 @@ class SimulationRun {
 
     const shoppers = this.#startShoppers()
     const recordClients = this.#startRecordClients()
-    const clients = [...shoppers, ...recordClients]
+    const clients = [...shoppers, ...recordClients, ...this.#startStaffClients()]
     const start = this.world.scheduler.now
     await this.#injectFaults()
     if (this.#isSlow) await this.#finishSlowLoad(start, clients)
@@ -249,6 +249,20 @@ class SimulationRun {
     })
   }
 
+  #startStaffClients(): StaffClient[] {
+    const { products, thinkTimeMs, staffClients } = this.#profile
+    const productNames = products.map(product => product.name)
+    return Array.from({ length: staffClients }, (_, index) => {
+      const instance = new ProcessInstance(`staff-${index + 1}`, this.world.scheduler)
+      const random = this.#random.fork(instance.name)
+      const shop = this.#createClient(instance, random, { hasToken: true })
+      const client = new StaffClient({ shop, instance, random, productNames, thinkTimeMs })
+      void client.run()
+
+      return client
+    })
+  }
+
   #startRecordClients(): RecordClient[] {
     return Array.from({ length: this.#profile.recordClients }, (_, index) => {
       const name = `record-client-${index + 1}`
@@ -270,7 +284,7 @@ class SimulationRun {
     await this.#waitUntil('the records are read', () => verifiedCount === clients.length)
   }
 
-  #createClient(instance: ProcessInstance, random: Random): ShopClient {
+  #createClient(instance: ProcessInstance, random: Random, { hasToken = false } = {}): ShopClient {
     const { world, history } = this
     return new ShopClient({
       world,
@@ -278,6 +292,7 @@ class SimulationRun {
       random,
       history,
       frontends: this.#frontends,
+      hasToken,
       onTimeout: (frontend, since) => {
         if (this.#supervisor.hasRunUninterruptedSince(frontend, since))
           world.safetyMonitor.reportViolation(`${frontend} didn't respond in time`)
@@ -382,4 +397,10 @@ function isCartFormatEntry(line: string): boolean {
 /** Counts the orders in a log. Each order has exactly one entry that doesn't refer to an earlier one. */
 function countOrders(lines: readonly string[]): number {
   return lines.filter(line => line.includes('"number":') && !line.includes('"before":')).length
+}
+
+/** The search for an injected bug leaves out the clients that would only cost time. */
+function omitUnneededClients(bug: InjectedBug): Partial<SimulationProfile> {
+  if (Object.keys(bug).length === 0) return {}
+  return bug.records === undefined ? { staffClients: 0, recordClients: 0 } : { staffClients: 0 }
 }

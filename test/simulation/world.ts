@@ -45,7 +45,7 @@ export type ProductPage = ReadResult<Product[]> & { next: string | null }
 
 /** The API of a catalog. */
 interface CatalogService {
-  product(name: string, index: number): Promise<ReadResult<Product | null>>
+  product(name: string, index: number, forStaff: boolean): Promise<ReadResult<Product | null>>
   list(index: number): Promise<ReadResult<string>>
   page(page: ProductPageOptions): Promise<ProductPage>
   changedSince(index: number): ReadResult<CatalogChange[]>
@@ -62,7 +62,7 @@ type QueryResponse = Extract<ShopOutcome, { order: unknown } | { orders: unknown
 interface FrontendService {
   submit(command: Command): Promise<CommandResponse>
   query(query: OrderQuery): Promise<QueryResponse>
-  product(name: string): Promise<Product | null>
+  product(name: string, forStaff: boolean): Promise<Product | null>
   products(): Promise<Product[]>
   page(after: string | undefined, limit: number): Promise<{ data: Product[]; next: string | null }>
 }

@@ -49,3 +49,26 @@ t.test('lookups may lag, but never behind what their frontend has shown or ackno
     t.hasStrict(checkMonotonicReads(log, lookups, acknowledged), { ok: false }, name)
   }
 })
+
+t.test('a lookup has current staff-only fields if it has a token, and none otherwise', async t => {
+  const log: LogEntry[] = [
+    { index: 1, term: 9, type: 'product', name: 'Tux', price: 7.5, quantity: 5, key: 'p' },
+    { index: 2, term: 9, type: 'stock', name: 'Tux', quantity: 0, counted: 5, key: 'count' },
+  ]
+  const request = { type: 'stock', key: 'count', name: 'Tux', quantity: 0, counted: 5 } as const
+  const count: ShopCall = { client: 'c', frontend: 'f', request, invoked: 0, returned: 10, outcome: { done: true } }
+
+  const isValid = (hasToken: boolean, staffFields: object) => {
+    const product = { name: 'Tux', price: 7.5, quantity: 5, ...staffFields }
+    const lookup = { frontend: 'f', name: 'Tux', invoked: 11, returned: 12, product, hasToken }
+    return checkMonotonicReads(log, [lookup], [count]).ok
+  }
+
+  t.equal(isValid(true, { onShelf: 5, corrections: 1 }), true)
+  t.equal(isValid(true, { onShelf: 5, corrections: 0 }), false, 'older than the count')
+  t.equal(isValid(true, { onShelf: 6, corrections: 1 }), false, 'wrong units on hand')
+  t.equal(isValid(true, { onShelf: 5, corrections: 1, shortage: 1 }), false, 'a wrong shortage')
+  t.equal(isValid(true, {}), false, 'the public response')
+  t.equal(isValid(false, {}), true)
+  t.equal(isValid(false, { onShelf: 5, corrections: 1 }), false, "the staff's response without a token")
+})

@@ -32,6 +32,8 @@ export interface LookupOperation {
   readonly invoked: number
   readonly returned: number
   readonly product: Product | null
+  /** Whether the lookup was sent with a token. It must then have the staff-only fields, and otherwise it must not. */
+  readonly hasToken?: boolean
 }
 
 export type ConsistencyResult = { readonly ok: true } | { readonly ok: false; readonly explanation: string }
