@@ -75,16 +75,18 @@ t.test("a command is finished after a restore, and after an older leader's unrel
 })
 
 t.test("a new leader doesn't restock an item that staff have put back under an older leader", async t => {
-  const { run, replace, cutNextBatch, failOver, readStock } = await sellShirts({ quantity: 2 })
-  const from = await replace({ quantity: 2 }, shipped, { back: [2] })
-  await replace({ name: 'S', from, sku: 'L' }, shipped)
-  cutNextBatch(1)
-  await run(createReturn(2))
-  await run({ type: 'stock', key: 'correction', name: 'L', quantity: 1 })
-  t.equal(readStock('L'), 5)
+  for (const type of ['stock', 'sell'] as const) {
+    const { run, replace, cutNextBatch, failOver, readStock } = await sellShirts({ quantity: 2 })
+    const from = await replace({ quantity: 2 }, shipped, { back: [2] })
+    await replace({ name: 'S', from, sku: 'L' }, shipped)
+    cutNextBatch(1)
+    await run(createReturn(2))
+    await run({ type, key: 'correction', name: 'L', quantity: 1 })
+    t.equal(readStock('L'), 5)
 
-  await failOver()
-  t.equal(readStock('L'), 5)
+    await failOver()
+    t.equal(readStock('L'), 5, `put back with ${type}`)
+  }
 })
 
 t.test('a new leader adds nothing if staff recorded the return under an older leader', async t => {
