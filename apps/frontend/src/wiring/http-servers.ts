@@ -19,6 +19,7 @@ import { processRoutes } from '../cluster/routes/processes.ts'
 import { eventRoutes } from '../events/routes.ts'
 import { allowOrigins, createHostValidator, disableCachingByDefault } from '../http/browser-security.ts'
 import { type CertificateState, watchCertificate } from '../http/certificate.ts'
+import { stripForwardedPorts } from '../http/forwarded-for.ts'
 import { jsonBodyParser } from '../http/json-body.ts'
 import { adminRedirectRoute, pageRoutes } from '../http/pages.ts'
 import type { PublicApp } from '../http/public-app.ts'
@@ -83,6 +84,7 @@ function buildPublicApp(components: Components, requestDurations: RequestDuratio
   limitConnections(app.server, maxPublicConnections, trustProxy)
   requestDurations.attach(app, new SlowRequestLog())
 
+  if (trustProxy.length > 0) app.register(stripForwardedPorts)
   app.register(disableCachingByDefault)
   app.register(skipUnchangedResponses)
   if (cors.length > 0) app.register(allowOrigins, { origins: cors })

@@ -93,6 +93,39 @@ tap.test('forwarded addresses are only accepted from trusted proxies', async t =
   t.equal((await get('/products/Tux', { 'x-forwarded-for': '2.2.2.2' })).statusCode, 429)
 })
 
+tap.test('a trusted CDN is recognized even if the proxy adds its port', async t => {
+  const trustProxy = ['127.0.0.1', '198.51.100.0/24', '2001:db8::7']
+  const { get } = await setUpFrontend(t, { http: { rateLimit: 1, trustProxy } })
+  const frozenMs = performance.now()
+  t.capture(performance, 'now', () => frozenMs)
+
+  const getStatuses = async (...headers: string[]) => {
+    const statuses: number[] = []
+    for (const header of headers) statuses.push((await get('/products/Tux', { 'x-forwarded-for': header })).statusCode)
+    return statuses
+  }
+
+  const cdnSpellings = [
+    '198.51.100.7:443',
+    '[2001:db8::7]:443',
+    '[2001:db8::7]',
+    '2001:db8::7',
+    '2001:db8::7:54321',
+    '2001:db8:0:0:0:0:0:7:443',
+    '::ffff:198.51.100.7:443',
+    '198.51.100.7:443,[2001:db8::7]:443',
+  ]
+  for (const [index, cdn] of cdnSpellings.entries()) {
+    const customers = [`192.0.2.${index}:1000`, `203.0.113.${index}`, `192.0.2.${index}:2000`]
+    t.strictSame(await getStatuses(...customers.map(customer => `${customer}, ${cdn}`)), [200, 200, 429], cdn)
+  }
+
+  // `2001:db8::7:443` is a valid address itself, so its end isn't a port.
+  for (const stranger of ['198.51.101.7:443', '2001:db8::7:443', 'unknown:443']) {
+    t.strictSame(await getStatuses(`192.0.2.100, ${stranger}`, `192.0.2.101, ${stranger}`), [200, 429], stranger)
+  }
+})
+
 tap.test('the rate limiter allows a burst of one second, and refills steadily', async t => {
   const limiter = new RateLimiter(3)
 
