@@ -315,7 +315,7 @@ t.test('a warm-up error fails the benchmark', async t => {
   t.intercept(performance, 'now', { value: () => ++microseconds / 1000 })
 
   const result = await benchmarkFailingShop(2)
-  assertShape(t, result, { warmUp: { iterations: 10, errors: 2 }, runs: [{ errors: 0 }, { errors: 0 }] })
+  assertShape(t, result, { warmUp: { iterations: 400, errors: 2 }, runs: [{ errors: 0 }, { errors: 0 }] })
   t.notOk(benchmarkPassed(result))
   t.match(benchmarkText(result), /\n2 requests failed\nerror: connection reset\nFAILED$/)
 })
@@ -396,6 +396,11 @@ t.test("an existing shop's warm-up has no more iterations than the run, and at m
   ] as const) {
     t.equal((await benchmarkEmptyShop(t, { ...args, clients: '2' })).warmUp.iterations, expected)
   }
+})
+
+t.test('a short run without orders gets the full warm-up, since that leaves nothing in the shop', async t => {
+  const { warmUp } = await benchmarkEmptyShop(t, { p: '0', iterations: '1', clients: '2' })
+  t.hasStrict(warmUp, { iterations: 400, orders: 0 })
 })
 
 t.test('the "original" column appears only when it has a value', async t => {

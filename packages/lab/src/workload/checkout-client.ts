@@ -38,8 +38,8 @@ export function createCheckoutClient(url: string, token?: string, timeoutMs?: nu
   return {
     products: () => send<Product[]>('GET', '/products'),
     /**
-     * Sends no token, because a staff member's lookup bypasses the cache. `hit` is whether the cache had the product,
-     * or null if the response doesn't say.
+     * Sends no token, so that results are comparable with those of shops that need none. `hit` is whether the cache had
+     * the product, or null if the response doesn't say.
      */
     async lookUp(name: string): Promise<{ product: Product; hit: boolean | null }> {
       const { data, cacheStatus } = await fetchData<Product>(connection, {

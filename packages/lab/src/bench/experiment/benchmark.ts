@@ -110,8 +110,8 @@ async function warmUpShops(sessions: readonly Session[], { url, probabilities, c
     session.createExperiment({ p, ratePerSecond: null, stallDetector: new StallDetector(stallTimeoutsMs.warmUp) }),
   )
 
-  // The warm-up's orders stay in an existing shop, so a short run gets a warm-up that is just as short.
-  const deployedIterations = Math.min(maxDeployedWarmUpIterations, runLength.iterations)
+  // The warm-up's orders stay in an existing shop, so a short run with orders gets a warm-up that is just as short.
+  const deployedIterations = Math.min(maxDeployedWarmUpIterations, p > 0 ? runLength.iterations : Infinity)
   const iterations = url === null ? Math.ceil(testShopWarmUpIterations / clients) : deployedIterations
   for (const [index, session] of sessions.entries()) {
     await session.addStock((experiments[index] as Experiment).predictOrders(iterations))
