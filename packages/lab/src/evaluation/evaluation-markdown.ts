@@ -79,7 +79,7 @@ function renderLatency(benchmark: BenchmarkResult, seconds: number): string[] {
     `\`./bin/bazaar bench --cache both\` starts two shops and warms them up. Each setting then runs for ${seconds} s, in ` +
       'slices of a fraction of a second that alternate over every p and both shops. The times are ' +
       'averages in milliseconds. The 95% confidence intervals come from the variation between batches of slices. ' +
-      'For savings and speedups, they hold for all five rows together.',
+      'The intervals of savings and speedups are widened, so that all five hold at once with 95% confidence.',
     formatMarkdownTable(['p', 'With the cache', 'Without the cache', 'Time saved'], rows),
     ...formatUnreliableRunNotes(benchmark),
     ...formatCpuContentionWarning(benchmark.disturbance),

@@ -116,8 +116,9 @@ export function estimateMean(slices: readonly Slice[]): Estimate {
 }
 
 /**
- * Divides the mean latencies of two workloads that took turns. A slowdown that hit both cancels out. The 95% hold for
- * a table of five ratios together (Bonferroni). Otherwise, one table in four would show a difference that isn't there.
+ * Divides the mean latencies of two workloads that took turns. A slowdown that hit both cancels out. The interval is
+ * widened, so that a table's five ratios hold at once with 95% confidence (Bonferroni). Otherwise, one table in four
+ * would show a difference that isn't there.
  */
 export function estimateRatio(dividend: readonly Slice[], divisor: readonly Slice[]): Estimate {
   const [top, bottom] = [analyzeSlices(dividend), analyzeSlices(divisor)]

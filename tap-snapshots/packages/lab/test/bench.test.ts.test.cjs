@@ -99,7 +99,7 @@ All figures come from [one run](#repeat-the-measurements) on 2026-11-23, in whic
 
 In this benchmark, 5 clients each look up one of 12 products at random, order it with probability p, and start over. One lookup plus its order, if there is one, is an *iteration*. An order waits until two replicas have it on disk, so a higher p adds that wait to more iterations.
 
-\`./bin/bazaar bench --cache both\` starts two shops and warms them up. Each setting then runs for 10 s, in slices of a fraction of a second that alternate over every p and both shops. The times are averages in milliseconds. The 95% confidence intervals come from the variation between batches of slices. For savings and speedups, they hold for all five rows together.
+\`./bin/bazaar bench --cache both\` starts two shops and warms them up. Each setting then runs for 10 s, in slices of a fraction of a second that alternate over every p and both shops. The times are averages in milliseconds. The 95% confidence intervals come from the variation between batches of slices. The intervals of savings and speedups are widened, so that all five hold at once with 95% confidence.
 
 | p | With the cache | Without the cache | Time saved |
 | ---: | ---: | ---: | ---: |
