@@ -6,8 +6,9 @@ import type { StateMachine } from './replicated-log.ts'
 const keptFormatCheckIntervalMs = 100
 
 /**
- * Returns a function that tells which log format this replica should announce as the newest that it reads. While the
- * format is kept, an older release may be about to take this replica's place, so that is the log's current format.
+ * Returns a function that tells which log format this replica announces as the newest that it can read. That is usually
+ * `newestFormat`. While `keep-format` holds the format back, the replica announces the log's current format instead,
+ * because it may be about to be rolled back to an older release.
  */
 export function trackAnnouncedFormat(
   stateMachine: Pick<StateMachine, 'end'>,

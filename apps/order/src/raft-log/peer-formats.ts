@@ -64,8 +64,8 @@ export class PeerFormats {
   }
 
   /**
-   * The newest format that this replica might assume a peer reads. The formats that are `saved` on disk count too,
-   * because the replica would go back to them if it restarted now.
+   * The newest format that this replica may assume for `peer`, now or after a restart. If the peer was just rolled
+   * back, `saved` on disk can still have its higher format, and a restart would load that.
    */
   getHighest(peer: MemberId, saved: FormatsByMember | undefined): number {
     return Math.max(getFormat(this.#known, peer), getFormat(saved, peer))

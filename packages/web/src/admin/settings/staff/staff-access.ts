@@ -14,7 +14,10 @@ export async function loadStaffAccess(): Promise<void> {
 /** The removal of a token or a session. `name` says whose it is. */
 export type Revocation = { path: `/tokens/${string}` | `/sessions/${string}`; name: string }
 
-/** These may have taken effect on only one server, which then no longer lists them. */
+/**
+ * The revocations that the shop didn't confirm. Such a token or session may be gone from one server's list and still
+ * work on the other servers, so the admin remembers the revocation and offers to retry it.
+ */
 export const unconfirmedRevocations = signal<readonly Revocation[]>([])
 
 /** Deletes a token or session. Returns false if the shop didn't confirm that. */
