@@ -502,6 +502,7 @@ t.test('the cart explains Stripe’s minimum, the quantity limit, shipping, tax,
   await page.getByLabel('Standard').check()
   await getButton(page, 'Order and pay €8.50 plus tax').click()
   await waitForAlert(page, 'You can buy at most 2 of “Sticker” at a time.')
+  await page.getByRole('link', { name: 'Cart 2', exact: true }).waitFor()
   await getButton(page, 'Continue with what’s available').click()
 
   const { id } = await checkOut(page, 'Order and pay €6.80 plus tax')
