@@ -18,17 +18,19 @@ import { waitFor } from '../support/wait.ts'
 /** This only ends a hang, such as a prompt that the guide doesn't mention. */
 const stepTimeoutMs = 600_000
 
+export const trialStack = 'BazaarTrial'
+
 /** The prompts, and what the guide says to answer. */
 const answers: [prompt: RegExp, answer: string][] = [
   [/\(y\/n\) $/, 'y'],
-  [/ to confirm: $/, 'Bazaar'],
+  [/ to confirm: $/, trialStack],
 ]
 
 /** The mock imports the AWS SDK, which may not be installed. */
 const importMockAws = () => import('../../infra/test/mock-aws.ts')
 
 export async function getWalkthroughSkipReason(): Promise<string | null> {
-  const missing = findMissingPrograms('script', 'ssh')
+  const missing = findMissingPrograms('script', 'ssh', 'ssh-keygen')
   if (missing.length > 0) return `needs ${missing.join(', ')}`
 
   return getCdkSkipReason() ?? ((await importMockAws()).hasMoto() ? null : 'needs moto (python3 -m moto.server)')
@@ -46,12 +48,14 @@ export class AwsWalkthrough {
   readonly #keyFile: string
   #workingDirectory: string
   #shopIp = ''
+  #instanceId = ''
+  #sessionCommand = ''
 
   private constructor(aws: MockAws, instance: MockEc2Instance, home: string, clone: string) {
     this.#aws = aws
     this.#instance = instance
     this.#home = home
-    this.#keyFile = join(clone, 'bazaar.pem')
+    this.#keyFile = join(home, 'instance-connect-key')
     this.#workingDirectory = clone
   }
 
@@ -75,7 +79,6 @@ export class AwsWalkthrough {
 
   /** Returns the template that CloudFormation received. */
   async deploy(t: Test): Promise<Template> {
-    writeFileSync(this.#keyFile, await this.#aws.createKeyPair('bazaar'))
     await this.#followStep(t)
 
     const step = this.#takeStep()
@@ -83,9 +86,12 @@ export class AwsWalkthrough {
     const [, shopIp] = /^sign in +http:\/\/(127\.[\d.]+)\/shop#code=/m.exec(output) ?? []
     if (shopIp === undefined) throw new Error(`expected a sign-in link with a loopback address:\n${output}`)
 
+    const readOutput = (name: string) => new RegExp(`^${trialStack}\\.${name} = (.+)`, 'm').exec(output)?.[1] ?? ''
     this.#shopIp = shopIp
+    this.#instanceId = readOutput('InstanceId')
+    this.#sessionCommand = readOutput('Session')
     this.#assertQuotedOutput(t, step, output)
-    return (await this.#aws.getTemplate('Bazaar')) as Template
+    return (await this.#aws.getTemplate(trialStack)) as Template
   }
 
   order(t: Test): Promise<void> {
@@ -99,6 +105,7 @@ export class AwsWalkthrough {
   async killLeader(t: Test): Promise<void> {
     await this.#createUbuntuUser()
     const ssh = this.#takeStep().commands.join('\n')
+    t.equal(this.#fillPlaceholders(ssh), this.#sessionCommand.replace(/ --region \S+/, ''), 'the stack prints it too')
     const typeInShell = (commands: string[]) => this.#type([`${ssh} <<'END'`, 'set -e', ...commands, 'END'])
 
     const killStep = this.#takeStep()
@@ -111,7 +118,9 @@ export class AwsWalkthrough {
     })
     t.equal(checksums.length, 3)
 
-    t.match(await typeInShell(['cat /var/log/bazaar-setup.log']), 'bazaar: step build', 'the setup log is readable')
+    for (const command of ['cat /var/log/bazaar-setup.log', 'sudo cat /var/log/cloud-init-output.log']) {
+      t.match(await typeInShell([command]), 'bazaar: step build', command)
+    }
   }
 
   async destroy(t: Test): Promise<void> {
@@ -123,8 +132,9 @@ export class AwsWalkthrough {
     t.strictSame(this.#steps, [], 'every step has run')
   }
 
-  /** On EC2, Ubuntu's image has this user, with the key pair's public key. The mock instance runs Debian. */
+  /** On EC2, Ubuntu's image has this user, and Instance Connect sends it a key. The mock instance runs Debian. */
   async #createUbuntuUser(): Promise<void> {
+    await run('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', this.#keyFile])
     const publicKey = await run('ssh-keygen', ['-y', '-f', this.#keyFile])
     const script = `
       useradd --create-home --shell /bin/bash ubuntu
@@ -150,7 +160,10 @@ export class AwsWalkthrough {
   }
 
   #fillPlaceholders(text: string): string {
-    return text.replaceAll('MY_IP', '192.0.2.7').replaceAll('SHOP_IP', this.#shopIp)
+    return text
+      .replaceAll('MY_IP', '192.0.2.7')
+      .replaceAll('SHOP_IP', this.#shopIp)
+      .replaceAll('INSTANCE_ID', this.#instanceId)
   }
 
   /** Runs commands in the directory where the previous ones ended, and returns their output. */
@@ -159,13 +172,15 @@ export class AwsWalkthrough {
       'set -e',
       // ssh ignores HOME, so it would use the settings and known hosts of the user who runs the tests.
       'ssh() { command ssh -F none -o UserKnownHostsFile="$HOME/hosts" -o StrictHostKeyChecking=accept-new "$@"; }',
+      // No mock has Instance Connect, so the guide's only `aws` command logs in with the key that it would have sent.
+      `aws() { ssh -i ${shellQuote(this.#keyFile)} ubuntu@${this.#shopIp}; }`,
       ...commands.map(command => this.#fillPlaceholders(command)),
       'pwd >~/directory',
     ].join('\n')
 
     // The mock doesn't support change sets, which are the CDK's default method.
     const env = { ...this.#aws.getEnv(), HOME: this.#home, CDK_METHOD: 'direct', npm_config_offline: 'true' }
-    const prefix = commands.some(command => command.includes('SHOP_IP')) ? this.#instance.networkPrefix : []
+    const prefix = commands.some(command => /SHOP_IP|INSTANCE_ID/.test(command)) ? this.#instance.networkPrefix : []
     const output = await runInTerminal(prefix, script, this.#workingDirectory, env)
 
     this.#workingDirectory = readFileSync(join(this.#home, 'directory'), 'utf8').trim()

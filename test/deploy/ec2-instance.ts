@@ -14,8 +14,15 @@ import { repoRoot } from '../support/exec.ts'
 import { S3Server, s3SkipReason } from '../support/s3-server.ts'
 import { isSoak, skipUnlessSoak } from '../support/soak.ts'
 import { waitFor } from '../support/wait.ts'
-import { AwsWalkthrough } from './aws-walkthrough.ts'
-import { testCommands, testCrashingReplicas, testHeldPort, testLostLog, testStoppedShop } from './instance-commands.ts'
+import { AwsWalkthrough, trialStack } from './aws-walkthrough.ts'
+import {
+  testArchiving,
+  testCommands,
+  testCrashingReplicas,
+  testHeldPort,
+  testLostLog,
+  testStoppedShop,
+} from './instance-commands.ts'
 
 /** Speed goals. Only a soak checks them, because it runs this test by itself. */
 const firstBootGoalMs = 90_000
@@ -41,7 +48,7 @@ interface Order {
 }
 
 function readGuideCommands(heading: string): string {
-  const guide = readFileSync(join(repoRoot, 'docs/operations/aws.md'), 'utf8')
+  const guide = readFileSync(join(repoRoot, 'docs/operations/aws-shop.md'), 'utf8')
   return /```sh\n(.*?)```/s.exec(guide.split(`### ${heading}\n`)[1])[1]
 }
 
@@ -64,7 +71,10 @@ export async function testEc2Instance(t: Test, image: BaseImage, directory: stri
   const getUserData = async (commit: string, context: Record<string, string> = {}) =>
     extractUserData(await synthesizeTemplate({ ...defaults, commit, ...context }, cdkOutput), signalUrl + commit)
 
-  const walkthrough = await AwsWalkthrough.start(t, instance, repository, { ...defaults, 'signIn:Bazaar': signInCode })
+  const walkthrough = await AwsWalkthrough.start(t, instance, repository, {
+    ...defaults,
+    [`signIn:${trialStack}`]: signInCode,
+  })
 
   /** Returns the settings for a private repository, whose key is in the named parameter. */
   const withKey = (repository: string, repositoryKey: keyof typeof secrets) => {
@@ -230,12 +240,8 @@ export async function testEc2Instance(t: Test, image: BaseImage, directory: stri
     t.strictSame(await fetchPlacedOrders(), placedOrders)
   })
 
-  await step("the guide's commands archive old orders", async t => {
-    t.match(
-      await instance.exec('sh', '-ec', `cd /root\n${readGuideCommands('Archive old orders')}`),
-      /start the shop with: sudo systemctl start bazaar\.target\n$/,
-    )
-    await waitUntilReady()
+  await step("the guide's commands archive old orders twice, and keep both archives", async t => {
+    await testArchiving(t, instance, readGuideCommands('Archive old orders'))
 
     // The first order may be from before the log had timestamps, and then counts as old.
     placedOrders.shift()

@@ -189,6 +189,31 @@ export async function testLostLog(t: Test, instance: MockEc2Instance): Promise<v
   await waitUntilReady()
 }
 
+/** Follows the guide's commands a year before the date that they name, once more with that year, and then as printed. */
+export async function testArchiving(t: Test, instance: MockEc2Instance, commands: string): Promise<void> {
+  const { run, waitUntilReady } = createShell(instance)
+  const archive = (date: string) => run(commands.replace('2026-01-01', date))
+  const readAs = (user: string, date: string) =>
+    run(`runuser -u ${user} -- cksum /home/ubuntu/archive-${date}/{all.copy,books.tar.gz}`)
+  const listPids = () => run("systemctl show --value --property=MainPID 'bazaar-*.service' | sort")
+  const success = { status: 0, output: /start the shop with: sudo systemctl start bazaar\.target\n$/ }
+
+  assertShape(t, await archive('2025-01-01'), success)
+  await waitUntilReady()
+  const firstArchive = await readAs('ubuntu', '2025-01-01')
+  t.equal(firstArchive.status, 0, 'ubuntu can copy the archive')
+
+  const pids = await listPids()
+  assertShape(t, await archive('2025-01-01'), { status: 1, output: /^mkdir: .*File exists\n$/ })
+  t.strictSame(await listPids(), pids, 'the shop was never closed')
+
+  assertShape(t, await archive('2026-01-01'), success)
+  await waitUntilReady()
+  t.equal((await readAs('ubuntu', '2026-01-01')).status, 0)
+  t.strictSame(await readAs('ubuntu', '2025-01-01'), firstArchive)
+  assertShape(t, await readAs('nobody', '2026-01-01'), { status: 1, output: /^(cksum: .*Permission denied\n){2}$/ })
+}
+
 /** Runs the installer's last check on real units, whose crashes it reads from the journal. */
 export async function testCrashingReplicas(t: Test, instance: MockEc2Instance): Promise<void> {
   const { run, waitUntilReady } = createShell(instance)

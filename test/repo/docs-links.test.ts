@@ -47,8 +47,6 @@ t.test('released links to sections that were moved or renamed still resolve', as
     assertTargetExists(t, 'docs/operations/postgresql.md', anchor, anchor)
   }
 
-  assertTargetExists(t, 'docs/operations/aws.md', 'deploy-the-shop', 'deploy-the-shop')
-
   const upgradeAnchors = ['from-09adacd8-or-earlier', 'from-44416a41-or-earlier']
   const rollbackAnchors = [
     'roll-back-to-an-older-release',
@@ -59,6 +57,31 @@ t.test('released links to sections that were moved or renamed still resolve', as
   for (const anchor of [...upgradeAnchors, ...rollbackAnchors]) {
     assertTargetExists(t, 'docs/operations/older-releases.md', anchor, anchor)
   }
+})
+
+t.test("the AWS guide's released anchors lead to their sections on the page for a real shop", async t => {
+  const guide = 'docs/operations/aws.md'
+  const ownAnchors = ['before-you-start', 'if-a-deployment-fails', 'what-the-instance-does-at-boot']
+  for (const anchor of ownAnchors) assertTargetExists(t, guide, anchor, anchor)
+
+  const movedAnchors = [
+    'archive-old-orders',
+    'backups-and-recovery',
+    'benchmark-the-instance',
+    'deploy-a-real-shop',
+    'if-the-instance-is-lost',
+    'keep-the-owners-token',
+    'manage-the-deployment',
+    'open-a-shell',
+    'private-repositories',
+    'restore-from-s3',
+    'run-commands-on-the-instance',
+    'snapshots',
+    'use-the-cdk-directly',
+  ]
+  const findNextLink = (anchor: string) => /\]\((.+?)\)/.exec(readRepoFile(guide).split(`id="${anchor}"`)[1] ?? '')?.[1]
+  for (const anchor of movedAnchors) t.equal(findNextLink(anchor), `aws-shop.md#${anchor}`)
+  t.equal(findNextLink('deploy-the-shop'), 'aws-shop.md#deploy-a-real-shop')
 })
 
 t.test('the index links to every page', async t => {

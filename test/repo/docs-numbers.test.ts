@@ -1,12 +1,14 @@
 import { globSync } from 'node:fs'
 import { shopSettings } from '@bazaar/contract'
 import t from 'tap'
+import { contextKeyDescriptions } from '../../packages/cli/src/commands/deploy-options.ts'
 import { injectedBugs } from '../simulation/bug-catalog.ts'
 import { seedCounts } from '../simulation/seeds.ts'
 import {
   createConstantReader,
   docPaths,
   extractSentences,
+  extractTableRows,
   parseNumber,
   readRepoFile,
   repoRoot,
@@ -68,6 +70,12 @@ t.test('each time limit in an order rule is documented', async t => {
   const missing = limits.filter(name => !documentedNumbers.some(([, , read]) => String(read).includes(name)))
 
   t.strictSame(missing, [], `each limit has a sentence in the docs and a row in documentedNumbers: see ${ruleStep}`)
+})
+
+t.test('the table of context keys has every key of the stack, once', async t => {
+  const rows = extractTableRows('docs/operations/aws-shop.md')
+  const keys = rows.flatMap(([firstCell = '']) => firstCell.match(/(?<=`)\w+(?=`)/g) ?? [])
+  t.strictSame(keys.sort(), Object.keys(contextKeyDescriptions).sort())
 })
 
 const sentences = docPaths.flatMap(document => extractSentences(document).map(sentence => ({ document, sentence })))

@@ -3,7 +3,7 @@ import type { DocCommand } from './markdown.ts'
 /** Commands that the docs test doesn't run, each with the test that covers it or the reason why no test can. */
 const excludedCommands: [pattern: RegExp, reason: string][] = [
   [/bazaar (deploy|install --aws)|^npx cdk|^cd infra/, 'infra/test/deploy.test.ts runs them against a mock of AWS'],
-  [/SHOP_IP|bazaar\.pem|^cd \.\.$|localhost\/orders/, 'test/deploy/aws-walkthrough.ts runs them on a mock instance'],
+  [/SHOP_IP|INSTANCE_ID|^cd \.\.$|localhost\/orders/, 'test/deploy/aws-walkthrough.ts runs them on a mock instance'],
   [/^aws |^ssh-keygen /, 'these are third-party programs for use with an AWS account'],
   [/^sudo /, 'they set up or use a service; test/deploy/own-server.ts follows the guides in a container'],
   [/bazaar service |systemctl |\/var\/lib\/bazaar/, 'they need systemd, which test/deploy/ec2-instance.ts has'],
