@@ -228,6 +228,11 @@ export async function testEc2Instance(t: Test, image: BaseImage, directory: stri
     t.strictSame(await fetchPlacedOrders(), placedOrders)
   })
 
+  await step('the check of a deployment gives up on crashing replicas only if they are the majority', async t => {
+    await testCrashingReplicas(t, instance)
+    t.strictSame(await fetchPlacedOrders(), placedOrders)
+  })
+
   await step('every command works, or refuses with advice for the units', t => testCommands(t, instance))
   await step('the port stays open during a restart, and closes when the frontend is stopped', t =>
     testHeldPort(t, instance),
@@ -351,11 +356,6 @@ export async function testEc2Instance(t: Test, image: BaseImage, directory: stri
     const runAsRoot = (commandLine: string) => instance.exec('sh', '-c', commandLine)
     await followCaddyAdvice(t, runAsRoot, () => runAsRoot('bazaar status'))
     await waitUntilReady()
-  })
-
-  await step('the check of a deployment gives up on crashing replicas only if they are the majority', async t => {
-    await testCrashingReplicas(t, instance)
-    t.strictSame(await fetchPlacedOrders(), placedOrders)
   })
 
   await step('if the repository is unreachable, the deployment fails, and the previous commit sells', async t => {
