@@ -4,7 +4,7 @@ import { FakeAccount } from './fake-account.ts'
 const previousCommit = 'a'.repeat(40)
 const newCommit = 'b'.repeat(40)
 const subject = 'the previous commit aaaaaaaaaaaa'
-const statusAdvice = 'check the shop with bazaar deploy status'
+const statusAdvice = 'check the shop with bazaar deploy status --region us-east-1 --stack Bazaar'
 
 /** Returns an account whose CDK fails, and leaves the stack in this state, or unreadable with this error. */
 function createAccount(outcome: string | Error, commitAfterward = previousCommit): FakeAccount {
@@ -66,7 +66,7 @@ t.test("a completed update whose shop isn't ready says how to return to the prev
   Object.assign(account.responses, { cdk: 0, bazaar: 1 })
   t.strictSame(await update(account), [
     1,
-    `the shop isn't ready, and the previous commit is not back: to return to it, run bazaar deploy update ${previousCommit}`,
+    `the shop isn't ready, and the previous commit is not back: to return to it, run bazaar deploy update ${previousCommit} --region us-east-1 --stack Bazaar`,
   ])
 })
 
