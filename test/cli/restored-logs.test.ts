@@ -96,7 +96,7 @@ t.test("recover repairs an archive's damaged logs, and the latest release opens 
   await shop.runOrThrow('down')
   await starting
 
-  assertShape(t, await shop.run('recover'), { status: 1, stderr: /has 2 orders, and can be repaired from the others/ })
+  assertShape(t, await shop.run('recover'), { status: 1, stderr: /has 5 orders once it is repaired from the others/ })
   assertShape(t, await shop.run('recover', '--accept-loss'), {
     status: 0,
     stdout: /every replica has the log with 5 orders and can vote; the next order gets number 1101/,

@@ -47,8 +47,8 @@ function* readOrderedLines(log: ReadableLog, highest: HighestValues): Generator<
   for (const line of readIntactLines(log)) {
     raiseHighest(highest, line)
 
-    // The lines after damaged bytes may be from another history, even if no index is missing. Skipping one of them
-    // leaves a gap, so they're kept only if another log confirms them.
+    // The lines after damaged bytes may be from another history. If the damage cost no line, drop the next one. That
+    // forces a gap, so the rest is kept only if another log confirms it.
     const minIndex = previous.index + (line.start === previous.end ? 1 : 2)
     if (line.index < minIndex || line.term < previous.term) continue
 

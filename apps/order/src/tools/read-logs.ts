@@ -1,11 +1,12 @@
 /** Reads and compares a stopped shop's logs, without changing them. */
 import { readdir } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
-import { decodeLogLine } from '@bazaar/contract'
+import { decodeLogLine, LineSplitter, maxLogLineBytes } from '@bazaar/contract'
 import { ConfigError } from '@bazaar/service'
 import { openDiskFile, UnsyncedFile } from '../log/disk.ts'
 import { LogFile } from '../log/log-file.ts'
 import type { ReadableLog } from './align-logs.ts'
+import { readSplice, type Splice } from './splice-logs.ts'
 
 /** The readable part of a log: all lines before the first damaged line. */
 export interface LogSummary {
@@ -16,6 +17,8 @@ export interface LogSummary {
   /** The highest order number in the log; 0 if there is none. */
   readonly lastOrderNumber: number
 }
+
+type OrderSummary = Pick<LogSummary, 'orderCount' | 'lastOrderNumber'>
 
 type LogEnd = Pick<LogSummary, 'lastIndex' | 'lastTerm'>
 
@@ -35,7 +38,7 @@ const maxEntriesPerRead = 100
 
 export function summarizeLog(path: string, log: LogFile): LogSummary {
   const { lastIndex, lastTerm } = log
-  return { path, lastIndex, lastTerm, ...summarizeOrders(log) }
+  return { path, lastIndex, lastTerm, ...summarizeOrders(readLogLines(log)) }
 }
 
 /** Reads the undamaged part of each log that an earlier repair renamed, such as `log.jsonl.corrupt-…`. */
@@ -81,22 +84,36 @@ export async function openLogForSplicing(path: string): Promise<ReadableLog> {
   return { size: file.size, read }
 }
 
+/** Counts the orders of a repaired log, before it is written. */
+export function summarizeSplice(splice: Splice): OrderSummary {
+  return summarizeOrders(readSpliceLines(splice))
+}
+
 /** A restore skips order numbers, so the highest number doesn't tell how many orders there are. */
-function summarizeOrders(log: LogFile): Pick<LogSummary, 'orderCount' | 'lastOrderNumber'> {
+function summarizeOrders(lines: Iterable<string>): OrderSummary {
   let orderCount = 0
   let lastOrderNumber = 0
 
-  for (let from = 1; from <= log.lastIndex; from += maxEntriesPerRead) {
-    const text = log.read(from, Math.min(from + maxEntriesPerRead - 1, log.lastIndex)).toString('latin1')
-    for (const line of text.trimEnd().split('\n')) {
-      const entry = decodeLogLine(line)
-      if (entry.type === 'restored') lastOrderNumber = entry.lastOrder
-      if ('number' in entry && entry.number > lastOrderNumber) {
-        orderCount++
-        lastOrderNumber = entry.number
-      }
+  for (const line of lines) {
+    const entry = decodeLogLine(line)
+    if (entry.type === 'restored') lastOrderNumber = entry.lastOrder
+    if ('number' in entry && entry.number > lastOrderNumber) {
+      orderCount++
+      lastOrderNumber = entry.number
     }
   }
 
   return { orderCount, lastOrderNumber }
+}
+
+function* readLogLines(log: LogFile): Generator<string> {
+  for (let from = 1; from <= log.lastIndex; from += maxEntriesPerRead) {
+    const text = log.read(from, Math.min(from + maxEntriesPerRead - 1, log.lastIndex)).toString('latin1')
+    yield* text.trimEnd().split('\n')
+  }
+}
+
+function* readSpliceLines(splice: Splice): Generator<string> {
+  const splitter = new LineSplitter(maxLogLineBytes)
+  for (const chunk of readSplice(splice)) yield* splitter.push(Buffer.from(chunk))
 }

@@ -24,7 +24,10 @@ export function raiseTerm(entry: LogEntry, offset: number): LogEntry {
   return { ...entry, term, changes: entry.changes.map(change => raiseBodyIds(change, offset)) }
 }
 
-/** A body's ID begins with its entry's term. If it kept the old term, a replica that lags would erase the body. */
+/**
+ * A body's ID begins with its entry's term. Replicas erase the unreferenced bodies of earlier terms, so a replica that
+ * lags would erase a body that kept its old ID.
+ */
 export function raiseBodyId(id: string, offset: number): string {
   return id.replace(/^\d+/, term => String(Number(term) + offset))
 }
