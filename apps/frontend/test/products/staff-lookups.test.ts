@@ -104,6 +104,15 @@ tap.test('staff see what another server has confirmed, even before the change fe
   t.equal(cache.getForStaff('Tux'), json(shipped))
 })
 
+tap.test('in a large shop, the changes of thousands of other products leave a lookup by staff cached', async t => {
+  const { cache } = await setUpStaffCache()
+  for (let place = 1; place <= 5000; place++) cache.onChange({ index: 10 + place, ...tux(1), name: `P${place}` })
+  t.equal(cache.getForStaff('Tux'), json(staffTux))
+
+  cache.onChange({ index: 5011, ...publicTux })
+  t.equal(cache.getForStaff('Tux'), undefined, 'its own change still counts')
+})
+
 tap.test("an admin tab's first list refreshes the cache instead of emptying it", async t => {
   const { cache, catalog, fill } = await setUpStaffCache()
   await fill(10, { ...tux(1), name: 'Archived' })
