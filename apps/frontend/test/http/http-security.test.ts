@@ -124,6 +124,12 @@ tap.test('a trusted CDN is recognized even if the proxy adds its port', async t 
   for (const stranger of ['198.51.101.7:443', '2001:db8::7:443', 'unknown:443']) {
     t.strictSame(await getStatuses(`192.0.2.100, ${stranger}`, `192.0.2.101, ${stranger}`), [200, 429], stranger)
   }
+
+  // Only the last 32 addresses are read. Behind 32 proxies, the first of them counts as the customer.
+  const getStatusesBehind = (proxyCount: number) =>
+    getStatuses(...['192.0.2.200', '192.0.2.201'].map(ip => ip + ', 198.51.100.7:443'.repeat(proxyCount)))
+  t.strictSame(await getStatusesBehind(32), [200, 429])
+  t.strictSame(await getStatusesBehind(31), [200, 200])
 })
 
 tap.test('the rate limiter allows a burst of one second, and refills steadily', async t => {
