@@ -107,7 +107,7 @@ export class ProductLists {
       } else if (data.length > maxParsedListBytes) {
         this.#cache.recordSeenList(index, () => [])
       } else {
-        // Use each product's own index. The response's would evict unchanged products whenever an admin tab polls.
+        // Use each product's own index. With the list's index, every poll of an admin tab would evict current entries.
         const changed: StaffProduct[] = JSON.parse(data.toString())
         for (const product of changed) this.#cache.raiseMinIndex(product.name, product.index, null)
       }

@@ -56,7 +56,7 @@ export function buildProductVersions(log: readonly LogEntry[], callIndex: CallIn
   })
 }
 
-/** Whether a lookup's response has this version's price and stock, and the staff-only fields exactly with a token. */
+/** Whether a lookup shows this version. With a token, it must have the staff-only fields, otherwise none. */
 export function isShownBy(version: ProductVersion, { product, hasToken }: LookupOperation): boolean {
   const { price, balance, isInactive, openUnits, corrections } = version
   if (isInactive || product === null) return isInactive && product === null
