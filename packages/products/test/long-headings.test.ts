@@ -149,12 +149,13 @@ t.test("in a file with prices, a number that describes one item isn't proposed",
 
 t.test("a measurement isn't proposed, but a count with a unit is", async t => {
   for (const heading of split(`Length (cm)|Volume (ml)|Volume (L)|Width [mm]|Height (in)|Depth (in cm)|Länge in cm
-    |Longueur en m|length_cm|Capacity ML|Area (m²)|Size (fl oz)|Power (W)|Net (g)|kg`)) {
+    |Longueur en m|length_cm|Capacity ML|Area (m²)|Size (fl oz)|Power (W)|Net (g)|kg|Length 1 (cm)
+    |Sugar per 100 ml`)) {
     t.equal((await read(`Name;Price;${heading}\nMug;9;6`)).stockHint, null, heading)
   }
 
   for (const heading of split(`Copies (pcs)|Stock Leeds (kg)|Remaining (kg)|Left in m|Copies (M)|Size L|Goods in
-    |Stockholm|Copies Ulm|Loft`)) {
+    |Stockholm|Copies Ulm|Loft|Bottles (750 ml)|Bags 1 kg|Warehouse (kg)|Store GR`)) {
     const { stockHint } = await read(`Name;Price;Length (cm);${heading}\nMug;9;30;6`)
     t.equal(stockHint?.split(';')[0], `the stock may be in "${heading}"`, heading)
   }

@@ -214,9 +214,15 @@ const measurementPatterns = [
   /[([](?:(?:in|en|em) )?(?:in\.?|[mglLVW"]|°[CF])[)\]]$|\s(?:in|en|em) [mgl]$/,
 ]
 
-/** `Remaining (kg)` isn't one, because it speaks of stock without its unit. */
+/** `Bottles (750 ml)` counts items of that size, and `Warehouse (kg)` is what a place holds. */
+const countedSubjectPattern = /^(?:\p{L}+[\s(]+\d[\d.,]*|(?:warehouse|store|shop) ?)$/iu
+
+/** Whether a heading ends in a unit, unless the words before the unit suggest stock, as in `Remaining (kg)`. */
 function isMeasurementHeading(heading: string): boolean {
-  return measurementPatterns.some(pattern => pattern.test(heading) && !speaksOfStock(heading.replace(pattern, '')))
+  return measurementPatterns.some(pattern => {
+    const subject = heading.replace(pattern, '')
+    return pattern.test(heading) && !speaksOfStock(subject) && !countedSubjectPattern.test(subject)
+  })
 }
 
 /** Whether a heading that doesn't speak of stock could still mean it, such as `Copies` or a word in another language. */
