@@ -475,6 +475,20 @@ t.test('Buyers of a product counts an exchanged shirt once, and keeps its paid o
   t.equal(await findCheckbox('Exchanged or replaced', number).isChecked(), true)
 })
 
+t.test("the guest list shows a replaced order's number, notes and warnings in its replacement's row", async t => {
+  const { number, page: session, M, replace } = await sell()
+  const replacement = await replace({}, shipped)
+  await store.requestOrThrow('PUT', `/orders/${number}/note`, { text: 'Wheelchair' })
+  stripe.openDispute(session)
+  await store.reconcile()
+
+  await visit(`buyers/${M}/print`)
+  await page.getByText('Total: 1 order · 1 unit').waitFor()
+  const [, guest, order] = await page.locator('.guest-list tbody td').allInnerTexts()
+  t.equal(guest.slice(guest.indexOf(' · ')), ' · Disputed\nNote: Wheelchair')
+  t.equal(order, `#${replacement}\nReplacement for order #${number}`)
+})
+
 t.test('restocking stays unchecked when a shipped item is picked after the unshipped replacement', async t => {
   const { number, replace, readFigures } = await sell(2)
   await replace({}, oldIsBack)

@@ -17,11 +17,15 @@ interface GuestListProps {
 /** The buyers who still have the chosen variants, on paper, to tick off at the door. */
 export function GuestList({ title, variants, backHref }: GuestListProps) {
   const [guests, setGuests] = useState<readonly BuyerRow[]>([])
+  const [replaced, setReplaced] = useState<readonly BuyerRow[]>([])
+  const replacedBySale = Map.groupBy(replaced, getSaleNumber)
   const totals = variants.map(variant => ({ ...variant, units: countUnits(guests, variant.name) }))
 
   const load = async () => {
     const sales = await fetchProductSales(variants.map(({ name }) => name))
-    setGuests(groupBuyers(sales, variants).guests)
+    const groups = groupBuyers(sales, variants)
+    setGuests(groups.guests)
+    setReplaced(groups.replaced)
   }
 
   return (
@@ -39,7 +43,7 @@ export function GuestList({ title, variants, backHref }: GuestListProps) {
           </thead>
           <tbody>
             {guests.map(guest => (
-              <GuestRow key={guest.order.number} {...guest} />
+              <GuestRow key={guest.order.number} guest={guest} replaced={replacedBySale.get(getSaleNumber(guest))} />
             ))}
           </tbody>
         </table>
@@ -52,23 +56,41 @@ export function GuestList({ title, variants, backHref }: GuestListProps) {
   )
 }
 
-const GuestRow = ({ order, plan, items }: BuyerRow) => (
-  <tr>
-    <td>
-      <i class="tick" />
-    </td>
-    <td>
-      <bdi>{getCustomerName(order) ?? describeUnknownCustomer(order)}</bdi>
-      {listGuestWarnings({ order, plan }).map(warning => (
-        <b key={warning}> · {warning}</b>
-      ))}
-      <OrderNotes order={order} />
-    </td>
-    <td>#{order.number}</td>
-    <td>
-      {items.map(item => (
-        <div key={item.name}>{describeItems([item])}</div>
-      ))}
-    </td>
-  </tr>
-)
+const getSaleNumber = ({ order }: BuyerRow): number => order.replaces?.order ?? order.number
+
+interface GuestRowProps {
+  guest: BuyerRow
+  /** The same sale's fully replaced orders. They have no row, so the guest's row shows their notes and warnings. */
+  replaced: readonly BuyerRow[] | undefined
+}
+
+function GuestRow({ guest, replaced = [] }: GuestRowProps) {
+  const { order, items } = guest
+  const rows = [...replaced, guest]
+
+  return (
+    <tr>
+      <td>
+        <i class="tick" />
+      </td>
+      <td>
+        <bdi>{getCustomerName(order) ?? describeUnknownCustomer(order)}</bdi>
+        {rows.flatMap(listGuestWarnings).map(warning => (
+          <b key={warning}> · {warning}</b>
+        ))}
+        {rows.map(row => (
+          <OrderNotes key={row.order.number} order={row.order} />
+        ))}
+      </td>
+      <td>
+        #{order.number}
+        {order.replaces && <small>{t('Replacement for order #{number}', { number: order.replaces.order })}</small>}
+      </td>
+      <td>
+        {items.map(item => (
+          <div key={item.name}>{describeItems([item])}</div>
+        ))}
+      </td>
+    </tr>
+  )
+}
