@@ -44,7 +44,11 @@ function openShop(orders: Order[], listed = orders, failures: Response[] = []): 
     if (!query.has('replacement')) return respond(listed)
 
     const newer = orders.filter(({ number }) => number > Number(query.get('after')))
-    return failures.shift() ?? respond(newer.filter(({ replaces }) => replaces))
+    const replacements = newer.filter(({ replaces }) => replaces)
+    const data = replacements.slice(0, Number(query.get('limit')))
+    return (
+      failures.shift() ?? Response.json({ data, next: data.length < replacements.length ? data.at(-1).number : null })
+    )
   }
   return paths
 }
@@ -136,8 +140,27 @@ t.test('one request finds the replacements of all shipped orders, and unshipped 
     return paths.slice(1)
   }
 
-  t.strictSame(await listReplacementRequests(true), ['?replacement=true&limit=1000&after=5'])
+  t.strictSame(await listReplacementRequests(true), ['?replacement=true&limit=30&after=5'])
   t.strictSame(await listReplacementRequests(false), [])
+})
+
+t.test("a few old orders don't download all of the shop's later replacements, but many orders do", async t => {
+  const others = Array.from({ length: 1200 }, (_, index) =>
+    replace(200 + index, { reference: 'R-199', replaces: { order: 199, items: [] } }),
+  )
+  const sales = Array.from({ length: 100 }, (_, index) => sell(1, 0, { number: index + 1 }))
+  const orders = [...sales, ...others, replace(2000)]
+
+  const forOne = openShop(orders, sales.slice(0, 1))
+  t.strictSame(await exportItems(t), ['Replaced by #2000'])
+  t.strictSame(forOne.slice(1), ['?replacement=true&limit=10&after=1', '?reference=R-1&limit=1000'])
+
+  const forAll = openShop(orders, sales)
+  t.strictSame(
+    (await exportItems(t)).filter(items => items !== 'M'),
+    ['Replaced by #2000'],
+  )
+  t.strictSame(forAll.slice(1), ['?replacement=true&limit=1000&after=1', '?replacement=true&limit=1000&after=1199'])
 })
 
 t.test("an older leader or frontend is asked for each order's replacements", async t => {

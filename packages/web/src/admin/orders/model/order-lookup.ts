@@ -1,4 +1,4 @@
-import type { OrderWithBuyer, UncheckedPath } from '@bazaar/contract'
+import type { OrderListPage, OrderWithBuyer, UncheckedPath } from '@bazaar/contract'
 import { maxOrdersPerLookup, maxOrdersPerPage } from '@bazaar/contract/api/limits'
 import { getReplacedNumber, getReplacementReference } from '@bazaar/contract/rules/replacements'
 import {
@@ -51,22 +51,36 @@ export async function fetchReplacementsFor(orders: readonly OrderWithBuyer[]): P
   const originals = new Set(shipped.map(order => getReplacedNumber(order) ?? order.number))
   if (originals.size === 0) return []
 
-  // A replacement has a higher number than its original.
-  const oldest = [...originals].reduce((a, b) => Math.min(a, b))
-  const path = `/orders?replacement=true&limit=${maxOrdersPerPage}` as const
-
-  let replacements: OrderWithBuyer[] = []
-  const error = await catchApiError(async () => {
-    replacements = await apiGetAll(path, oldest, getUnlessFilterIsUnknown)
+  const listed = await listShopReplacements([...originals]).catch(error => {
+    if (error instanceof ApiRequestError && isUnknownFilter(error)) return null
+    throw error
   })
-  if (error === null) return replacements.filter(order => originals.has(getReplacedNumber(order) ?? 0))
-  if (!isUnknownFilter(error)) throw error
+  if (listed !== null) return listed.filter(order => originals.has(getReplacedNumber(order) ?? 0))
 
+  const replacements: OrderWithBuyer[] = []
   await requestConcurrently([...originals], async original => {
     const fetched = await fetchReplacements(original)
     replacements.push(...fetched)
   })
   return replacements
+}
+
+/** On a slow connection, one more request takes about as long as downloading this many orders. */
+const ordersPerRequestTime = 10
+
+/**
+ * Lists all of the shop's replacements since the oldest of these orders. A few old orders may be followed by thousands,
+ * so this returns null if it's quicker to ask for each order's own.
+ */
+async function listShopReplacements(originals: readonly number[]): Promise<OrderWithBuyer[] | null> {
+  // A replacement has a higher number than its original.
+  const oldest = originals.reduce((a, b) => Math.min(a, b))
+  const limit = Math.min(originals.length * ordersPerRequestTime, maxOrdersPerPage)
+  const path = `/orders?replacement=true&limit=${limit}` as const
+  if (limit === maxOrdersPerPage) return apiGetAll(path, oldest, getUnlessFilterIsUnknown)
+
+  const { data, next } = (await getUnlessFilterIsUnknown(`${path}&after=${oldest}` as UncheckedPath)) as OrderListPage
+  return next === null ? data : null
 }
 
 /** A leader or a frontend before version 1.12 can't list all replacements. */
