@@ -163,6 +163,12 @@ t.test("a few old orders don't download all of the shop's later replacements, bu
   t.strictSame(forAll.slice(1), ['?replacement=true&limit=1000&after=1', '?replacement=true&limit=1000&after=1199'])
 })
 
+t.test('the export of Awaiting return needs no other replacements', async t => {
+  const paths = openShop([replace(2, away)])
+  await exportOrders({ ...allOrders, tab: 'awaiting-return' })
+  t.strictSame(paths.slice(1), [])
+})
+
 t.test("an older leader or frontend is asked for each order's replacements", async t => {
   const orders = [sell(1), replace(2)]
   for (const failure of [createFailure('UPGRADING', {}, 503), createFailure('INVALID', {}, 400)]) {

@@ -67,13 +67,13 @@ export async function exportOrders(query: OrderListFilter): Promise<void> {
   }
 
   const orders = [...ordersByNumber.values()]
+  const describeAwaited = (order: OrderWithBuyer) => (showsAwaitingReturn(query) ? describeAwaitedItems(order) : null)
 
   // The filter may leave out an order's replacements, and its row must be the same whatever the filter is.
-  const replacements = groupReplacements(await fetchReplacementsFor(orders))
-  const columns = listColumns(order => {
-    const awaited = showsAwaitingReturn(query) ? describeAwaitedItems(order) : null
-    return awaited ?? summarizeKeptItems(order, getExchangedStates(order, replacements))
-  })
+  const replacements = groupReplacements(await fetchReplacementsFor(orders.filter(order => !describeAwaited(order))))
+  const columns = listColumns(
+    order => describeAwaited(order) ?? summarizeKeptItems(order, getExchangedStates(order, replacements)),
+  )
 
   const isUsed = ([, getValue]: Column) => orders.some(getValue)
   const usedColumns = [...columns, ...optionalColumns.filter(isUsed), taxColumn, ...saleTimeColumns.filter(isUsed)]
