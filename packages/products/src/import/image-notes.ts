@@ -12,7 +12,7 @@ const imageExtensionPattern = /\.(?:jpe?g|png|webp|gif|avif)(?:$|[\s?#&,;|])/i
 const imageHeadingPattern = /image|img|photo|foto|picture|\bpics?\b|thumb|(?<!aus)bild|immagin|afbeelding/i
 
 export function findImageNotes(table: ProductTable, rows: readonly SelectedRow[]): ImportNote[] {
-  // Beside a platform's own image column, other URLs are a plugin's data or files that customers pay for.
+  // If a platform's export has an image column, URLs in its other columns are a plugin's data or paid downloads.
   if (table.format !== 'spreadsheet' && table.columns.images.length > 0) return []
 
   const headings = findUnknownColumns(table.headers, table)

@@ -206,8 +206,8 @@ const longUnit = anyOf(`[mck]m [mc]?m[23²³] inch(?:es)? ft feet yd [mcd]l lit(
   grams? gramm lbs? gsm g/m[2²] kcal watts? volts? kw mah`)
 
 /**
- * A unit of measure at the end of a heading, as in `Length (cm)` and `Volume in ml`. `in` and the capital letters count
- * only in brackets, because `Goods in` and `Size L` aren't measurements.
+ * A unit of measure at the end of a heading, as in `Length (cm)` and `Volume in ml`. The units `in`, `L`, `V` and `W`
+ * count only in brackets, because `Goods in` and `Size L` aren't measurements.
  */
 const measurementPatterns = [
   new RegExp(`(?:^|[\\s_,/([-])(?:(?:in|en|em) )?${longUnit}\\.?[)\\]]?$`, 'i'),

@@ -35,7 +35,7 @@ export function listKeptLines(order: OrderDetails, states: readonly ItemState[] 
   return listUnits(own, 'waiting', 'kept').map(({ name, title = name, quantity }) => ({ name, title, units: quantity }))
 }
 
-/** Like `summarizeLines`, but leaves replaced units to their replacements, which `states` must all include. */
+/** Like `summarizeLines`, but without the replaced units. `states` must include every replacement of the order. */
 export function summarizeKeptItems(order: OrderDetails, states: readonly ItemState[] | null): string {
   const isTakenBack = order.state === 'cancelled' || getUnreturnedLines(order).length === 0
   if (states === null || isTakenBack) return summarizeLines(order, states)
@@ -43,7 +43,7 @@ export function summarizeKeptItems(order: OrderDetails, states: readonly ItemSta
   const kept = listKeptLines(order, states)
   if (kept.length > 0) return summarizeLines(order, states, kept)
 
-  // A replacement that was canceled before it shipped may have replaced nothing.
+  // A replacement that was canceled before it shipped is named only if an old unit has come back for it.
   const replacements = states.filter(({ item: { old, away } }) => old?.from === order.number && old.back + away > 0)
   const numbers = new Set(replacements.map(({ item }) => `#${item.order.number}`))
   return t('Replaced by {orders}', { orders: [...numbers].join(', ') })

@@ -86,7 +86,7 @@ async function listShopReplacements(originals: readonly number[]): Promise<Order
 /** A leader or a frontend before version 1.12 can't list all replacements. */
 const isUnknownFilter = ({ reason }: ApiRequestError): boolean => reason === 'UPGRADING' || reason === 'INVALID'
 
-/** Like `apiGet`, which would keep retrying for as long as an older leader answers `UPGRADING`. */
+/** Like `apiGet`, but doesn't retry `UPGRADING`, because an older leader sends that for as long as it leads. */
 async function getUnlessFilterIsUnknown(path: UncheckedPath): Promise<unknown> {
   const result = await requestOnce('GET', path)
   if (!(result instanceof ApiRequestError)) return result
