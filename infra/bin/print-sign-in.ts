@@ -8,5 +8,8 @@ const outputsByStack: Record<string, StackOutputs> = JSON.parse(readFileSync(pro
 
 for (const [stackName, outputs] of Object.entries(outputsByStack)) {
   markSignInCodeDeployed(stackName)
-  printSignInLink('sign in  ', stackName, outputs)
+
+  // The CDK's file doesn't say where the stack is, but the command in this output does.
+  const region = /--region (\S+)/.exec(outputs.SignInUsage ?? '')?.[1]
+  printSignInLink('sign in  ', { stackName, region }, outputs)
 }

@@ -4,12 +4,7 @@ import { toFlagName } from '@bazaar/contract'
 import { readCdkContext, writeCdkContext } from './context-file.ts'
 import { defaultStackName } from './settings.ts'
 import { readSignInCode } from './sign-in.ts'
-
-/** A stack in a region. The region is undefined if it's unknown. */
-export interface StackPlace {
-  stackName: string
-  region: string | undefined
-}
+import type { StackPlace } from './stack-place.ts'
 
 type SavedOptions = Partial<Record<ContextKey, string>>
 

@@ -1,22 +1,28 @@
 import { parseSignInDigest, type SignInDigest } from '@bazaar/contract'
 import type { StackOutputs, StackSettings } from './settings.ts'
 import { readSignInCode, type SignInCode, type SignInPlan, signInPath, toSignInDigest } from './sign-in.ts'
+import { formatStackCommand, type StackPlace } from './stack-place.ts'
 
 const plainHttpWarning =
   'warning: without a domain, the link travels over plain HTTP, so others on the network can read it and your session'
 
-export function printSignInLink(label: string, stackName: string, outputs: StackOutputs): void {
-  const lines = describeSignInLink(outputs, readSignInCode(stackName), Date.now())
+export function printSignInLink(label: string, place: StackPlace, outputs: StackOutputs): void {
+  const lines = describeSignInLink(place, outputs, readSignInCode(place.stackName), Date.now())
   console.log(label + lines.join(`\n${' '.repeat(label.length)}`))
 }
 
 /** Returns the stack's link with its terms, or else how to get a link. */
-export function describeSignInLink(outputs: StackOutputs, saved: SignInCode | null, now: number): string[] {
+export function describeSignInLink(
+  place: StackPlace,
+  outputs: StackOutputs,
+  saved: SignInCode | null,
+  now: number,
+): string[] {
   const { SignInUrl = '' } = outputs
   const deployed = parseSignInDigest(outputs.SignInDigest)
-  const advice = 'for a new link, run bazaar deploy login, which restarts the instance'
+  const advice = `for a new link, run ${formatStackCommand(place, 'login')}, which restarts the instance`
 
-  if (deployed === null) return ['no link yet: run bazaar deploy update to get one']
+  if (deployed === null) return [`no link yet: run ${formatStackCommand(place, 'update')} to get one`]
   if (deployed.expiresAt <= now) return [`the link expired at ${formatExpiry(deployed)}; ${advice}`]
   if (saved === null || toSignInDigest(saved).digest !== deployed.digest) {
     return [`this checkout doesn't have the link's code; ${advice}`]
@@ -29,13 +35,16 @@ export function describeSignInLink(outputs: StackOutputs, saved: SignInCode | nu
 /** Without a domain, the shop's address is known only after the deployment, so the link comes in two parts. */
 export function describeSignInPlan(
   { signIn, saved, isNew }: SignInPlan,
-  { stackName, domain }: StackSettings,
+  { stackName, domain, environment }: StackSettings,
 ): string[] {
+  const place = { stackName, region: environment?.region }
+  const statusCommand = formatStackCommand(place, 'status')
   if (!isNew || saved === null) {
-    return ['The sign-in link stays the same. bazaar deploy status prints it, and bazaar deploy login replaces it.']
+    const loginCommand = formatStackCommand(place, 'login')
+    return [`The sign-in link stays the same. ${statusCommand} prints it, and ${loginCommand} replaces it.`]
   }
 
-  const terms = `It works once, until ${formatExpiry(signIn)}. After deploying, bazaar deploy status prints it too.`
+  const terms = `It works once, until ${formatExpiry(signIn)}. After deploying, ${statusCommand} prints it too.`
   if (domain !== null) return [`Your sign-in link: https://${domain}${signInPath}${saved.code}`, terms]
 
   return [

@@ -269,15 +269,15 @@ t.test("cdk deploy names a type that works if the region or the free plan can't 
       DescribeInstanceTypeOfferings: { InstanceTypeOfferings },
       DescribeInstanceTypes: { InstanceTypes: freeTypes.map(InstanceType => ({ InstanceType })) },
     })
-    return checkInstanceTypeForCdk(aws, 't2.micro')
+    return checkInstanceTypeForCdk(aws, { stackName: 'Bazaar', instanceType: 't2.micro' })
   }
 
   t.equal(await check([{}], 't3.micro', 't2.micro'), null)
   t.match(
     await check([{}], 't3.micro'),
-    /free plan can't launch a t2\.micro.* npx cdk deploy -c instanceType=t3\.micro$/,
+    /free plan can't launch a t2\.micro.* npx cdk deploy .* -c instanceType=t3\.micro$/,
   )
-  await t.rejects(check([]), { message: /does not offer t2\.micro.* npx cdk deploy -c instanceType=t3\.micro$/ })
+  await t.rejects(check([]), { message: /does not offer t2\.micro.* npx cdk deploy .* -c instanceType=t3\.micro$/ })
 })
 
 t.test('credentials that expire soon are accepted if the SDK can renew them', async t => {

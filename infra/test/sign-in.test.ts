@@ -9,6 +9,7 @@ const now = Date.UTC(2026, 2, 1, 12)
 
 const newStack: SignInTarget = { name: '1/us-east-1', previous: null, hasInstance: false }
 const saved = { ...generateSignInCode(now), target: newStack.name }
+const place = { stackName: 'Bazaar', region: 'us-east-1' }
 const signIn = toSignInDigest(saved)
 const runningStack = { ...newStack, previous: signIn, hasInstance: true }
 
@@ -42,16 +43,23 @@ t.test('a new instance never gets a code that may be used, or that expires soon'
 
 t.test('a link is printed only with its own code, until it expires, and with a warning about HTTP', async t => {
   const outputs = { SignInUrl: 'https://shop.example/shop#code=', SignInDigest: formatSignInDigest(signIn) }
-  assertShape(t, describeSignInLink(outputs, saved, now), {
+  assertShape(t, describeSignInLink(place, outputs, saved, now), {
     length: 2,
     0: outputs.SignInUrl + saved.code,
     1: /^works once, until 2026-03-02 12:00 UTC/,
   })
-  t.match(describeSignInLink({ ...outputs, SignInUrl: 'http://192.0.2.7/shop#code=' }, saved, now)[2], /plain HTTP/)
+  t.match(
+    describeSignInLink(place, { ...outputs, SignInUrl: 'http://192.0.2.7/shop#code=' }, saved, now)[2],
+    /plain HTTP/,
+  )
 
-  assertShape(t, describeSignInLink(outputs, saved, saved.expiresAt), [/^the link expired .* bazaar deploy login/])
-  assertShape(t, describeSignInLink(outputs, generateSignInCode(now), now), [/doesn't have .* bazaar deploy login/])
-  assertShape(t, describeSignInLink({}, saved, now), [/bazaar deploy update/])
+  assertShape(t, describeSignInLink(place, outputs, saved, saved.expiresAt), [
+    /^the link expired .* bazaar deploy login/,
+  ])
+  assertShape(t, describeSignInLink(place, outputs, generateSignInCode(now), now), [
+    /doesn't have .* bazaar deploy login/,
+  ])
+  assertShape(t, describeSignInLink(place, {}, saved, now), [/bazaar deploy update/])
 })
 
 t.test('a malformed digest is rejected without being quoted', async t => {

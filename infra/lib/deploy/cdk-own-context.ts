@@ -5,8 +5,8 @@ import {
   readSavedOptions,
   readSavedOwner,
   recordSavedRegion,
-  type StackPlace,
 } from '../saved-options.ts'
+import type { StackPlace } from '../stack-place.ts'
 import type { Launcher, ReadContext } from './cdk-context.ts'
 import type { Choices } from './deployed-choices.ts'
 

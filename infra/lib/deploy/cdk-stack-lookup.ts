@@ -98,7 +98,7 @@ async function resolveInAccount(requested: StackSettings, aws: AwsClient, checks
 
   const zone = instance?.zone ?? settings.dataVolume?.zone
   const needsCheck = checksType && instance?.type !== settings.instanceType
-  const warning = needsCheck ? await checkInstanceTypeForCdk(aws, settings.instanceType, zone) : null
+  const warning = needsCheck ? await checkInstanceTypeForCdk(aws, settings, zone) : null
 
   return { settings, target, warning }
 }

@@ -1,4 +1,5 @@
 import * as ec2 from '@aws-sdk/client-ec2'
+import type { StackSettings } from '../settings.ts'
 import type { AwsClient } from './aws-client.ts'
 import { DeployError } from './error.ts'
 import { readAllPages } from './pages.ts'
@@ -54,13 +55,14 @@ export async function findFreeAlternative(aws: AwsClient, instanceType: string):
  */
 export async function checkInstanceTypeForCdk(
   aws: AwsClient,
-  instanceType: string,
+  { stackName, instanceType }: Pick<StackSettings, 'stackName' | 'instanceType'>,
   zone?: string,
 ): Promise<string | null> {
   const alternative = await findFreeAlternative(aws, instanceType).catch((error: Error) => error)
   const zoneCount = await countZonesOffering(aws, instanceType, zone).catch((error: Error) => error)
   const suggestion = typeof alternative === 'string' ? alternative : fallbackInstanceType
-  const advise = (type: string) => `keep your other options, and run: npx cdk deploy -c instanceType=${type}`
+  const command = `npx cdk deploy -c region=${aws.region} -c stack=${stackName}`
+  const advise = (type: string) => `keep your other options, and run: ${command} -c instanceType=${type}`
   if (zoneCount === 0) {
     const otherType = typeof alternative === 'string' ? alternative : suggestOtherType(instanceType)
     throw new DeployError(`${zone || aws.region} does not offer ${instanceType}; ${advise(otherType)}`)

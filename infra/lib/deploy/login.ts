@@ -2,7 +2,7 @@ import { formatSignInDigest, parseSignInDigest, type SignInDigest } from '@bazaa
 import type { promptUser } from '@bazaar/terminal'
 import { generateSignInCode, getSignInResourceName, saveSignInCode, toSignInDigest } from '../sign-in.ts'
 import { printSignInLink } from '../sign-in-messages.ts'
-import { type Deployment, requireInstance } from './deployment.ts'
+import { type Deployment, formatDeployCommand, getStackPlace, requireInstance } from './deployment.ts'
 import { DeployError } from './error.ts'
 
 /**
@@ -15,7 +15,8 @@ export async function createSignInLink(deployment: Deployment, prompt: typeof pr
   const instance = await requireInstance(deployment)
   const previous = parseSignInDigest((await aws.getStackOutputs(stackName)).SignInDigest)
   if (previous === null) {
-    throw new DeployError(`${stackName} is from a release without sign-in links: run bazaar deploy update to get one`)
+    const command = formatDeployCommand(deployment, 'update')
+    throw new DeployError(`${stackName} is from a release without sign-in links: run ${command} to get one`)
   }
 
   console.log(`a new link restarts ${instance.id}, so the shop will be offline for a few minutes`)
@@ -37,7 +38,7 @@ export async function createSignInLink(deployment: Deployment, prompt: typeof pr
   console.log('updating the stack; this finishes when the shop is ready')
   await aws.updateStack(stackName, template)
 
-  printSignInLink('sign in  ', stackName, await aws.getStackOutputs(stackName))
+  printSignInLink('sign in  ', getStackPlace(deployment), await aws.getStackOutputs(stackName))
   return 0
 }
 

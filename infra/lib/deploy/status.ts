@@ -1,6 +1,6 @@
 import { printSignInLink } from '../sign-in-messages.ts'
 import { runBazaar } from './cdk.ts'
-import { type Deployment, requireInstance } from './deployment.ts'
+import { type Deployment, getStackPlace, requireInstance } from './deployment.ts'
 import { DeployError } from './error.ts'
 import { describeFailure, fetchFromShop, fetchRemoteClusterStatus, type RemoteProcessStatus } from './shop-api.ts'
 
@@ -23,7 +23,7 @@ export async function printDeploymentStatus(deployment: Deployment): Promise<num
 
   const { stackName } = deployment.settings
   await deployment.aws.getStackOutputs(stackName).then(
-    outputs => printSignInLink('sign in  ', stackName, outputs),
+    outputs => printSignInLink('sign in  ', getStackPlace(deployment), outputs),
     (error: Error) => console.log(`sign in  ${error.message}`),
   )
 

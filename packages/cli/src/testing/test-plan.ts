@@ -75,6 +75,7 @@ const quickAwsFiles = [
   'infra/test/template.test.ts',
   'infra/test/cdk-app.test.ts',
   'infra/test/saved-options.test.ts',
+  'infra/test/printed-advice.test.ts',
   'infra/test/printed-commands.test.ts',
   'infra/test/commands.test.ts',
   'infra/test/failed-update.test.ts',
