@@ -181,3 +181,9 @@ t.test('restore shows its options, and warns if none were passed or saved for th
   t.strictSame(await restore({ stock: '5' }), [`${code} --stock 5`, false])
   t.strictSame(await restore({}, '--stock', '5'), [`${code} --stock 5`, false])
 })
+
+t.test('restore takes the numbers in a context file that was written by hand', async t => {
+  const account = createClone({ port: 8080, cache: 0 })
+  t.equal(await account.run('restore', snapshotId), 0, account.output)
+  t.match(account.output, /^restoring with .* --port 8080 --cache 0;/m)
+})

@@ -34,7 +34,10 @@ export async function fetchRunningOptions({ aws, settings: { stackName } }: Depl
 
 /** Returns what this command is about to deploy. */
 export function getRequestedOptions({ deployed, context, settings: { commit, repository } }: Deployment): Choices {
-  return { ...deployed, ...context, commit, repository }
+  const options = Object.entries({ ...deployed, ...context, commit, repository })
+
+  // A context file that was written by hand may have numbers.
+  return Object.fromEntries(options.map(([key, value]) => [key, String(value ?? '')]))
 }
 
 /** Returns the options that have a value, as arguments for a shell. */
