@@ -1,9 +1,12 @@
 import { execFileSync } from 'node:child_process'
+import { rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import t from 'tap'
 import { everyChoice } from './choices.ts'
 import { commit, type FakeAccount, snapshotId, volumeId, zone } from './fake-account.ts'
-import { createAccount, deployWith, synthesize } from './fake-cdk.ts'
+import { createAccount, deployWith, home, synthesize } from './fake-cdk.ts'
 
+const { parseDeployOptions } = await import('@bazaar/cli/deploy')
 const { readChoices } = await import('../lib/deploy/deployed-choices.ts')
 
 const runningCommit = 'd'.repeat(40)
@@ -186,4 +189,27 @@ t.test('restore takes the numbers in a context file that was written by hand', a
   const account = createClone({ port: 8080, cache: 0 })
   t.equal(await account.run('restore', snapshotId), 0, account.output)
   t.match(account.output, /^restoring with .* --port 8080 --cache 0;/m)
+})
+
+t.test("the commands that a restore prints keep the options in the CDK's settings files", async t => {
+  const settingsFile = join(home, '.cdk.json')
+  t.teardown(() => rmSync(settingsFile))
+  const userContext = { domain: 'shop.localhost', adminToken: '/token', stock: 5, currency: 'USD' }
+  writeFileSync(settingsFile, JSON.stringify({ context: userContext }))
+
+  const failed = createClone({})
+  failed.responses.cdk = 1
+  t.equal(await failed.run('restore', snapshotId, '--currency', 'EUR'), 1)
+  for (const pattern of [continuePattern, reusePattern]) {
+    const { context } = parseDeployOptions(readCommand(failed, pattern))
+    t.hasStrict(context, { ...userContext, stock: '5', currency: 'EUR' })
+  }
+
+  await failed.run('restore', snapshotId, '--stack', 'Other')
+  t.notMatch(failed.output, /warning: no options/)
+
+  writeFileSync(settingsFile, JSON.stringify({ context: { database: 'postgres://shop:secret@db.example/shop' } }))
+  const account = createClone({})
+  t.equal(await account.run('restore', snapshotId), 2)
+  t.match(account.output, /^bazaar: database must be the name of a parameter .* not its value\n$/)
 })

@@ -14,6 +14,12 @@ export function readCdkSettings(): CdkSettings[] {
   return [readSettingsFile(join(homedir(), '.cdk.json')), readSettingsFile(projectFile)]
 }
 
+/** Returns the context values in ~/.cdk.json and cdk.json. The CDK applies them under `bazaar deploy` too. */
+export function readConfiguredContext(): Record<string, unknown> {
+  const [user = {}, project = {}] = readCdkSettings()
+  return { ...user.context, ...project.context }
+}
+
 /** Keeps only the context keys from the command line, which a globally installed `cdk` doesn't list separately. */
 export function omitSavedKeys(keys: readonly string[]): string[] {
   const contexts = [readCdkContext(), ...readCdkSettings().map(({ context }) => context)]

@@ -1,9 +1,11 @@
 /** The options and the commit that make a shop what it is, in a form that outlives its stack: a printed command. */
 import { type ContextKey, contextKeyDescriptions } from '@bazaar/cli/deploy'
 import { toFlagName } from '@bazaar/contract'
+import { parseStackSettings } from '../settings.ts'
 import { explainAwsError } from './aws-errors.ts'
+import { readConfiguredContext } from './cdk-settings.ts'
 import { type Choices, readChoices } from './deployed-choices.ts'
-import { type Deployment, formatDeployCommand } from './deployment.ts'
+import { type Deployment, formatDeployCommand, parseContext } from './deployment.ts'
 
 /** These say where a shop is, not how it runs. A new instance gets the newest image, because old ones get removed. */
 const placeKeys: readonly ContextKey[] = ['stack', 'region', 'ami', 'dataVolume', 'zone']
@@ -34,10 +36,14 @@ export async function fetchRunningOptions({ aws, settings: { stackName } }: Depl
 
 /** Returns what this command is about to deploy. */
 export function getRequestedOptions({ deployed, context, settings: { commit, repository } }: Deployment): Choices {
-  const options = Object.entries({ ...deployed, ...context, commit, repository })
+  const merged = { ...deployed, ...readConfiguredContext(), ...context, commit, repository }
 
-  // A context file that was written by hand may have numbers.
-  return Object.fromEntries(options.map(([key, value]) => [key, String(value ?? '')]))
+  // A file that was written by hand may have numbers.
+  const options = Object.fromEntries(shopOptionKeys.map(key => [key, String(merged[key] ?? '')]))
+
+  // It may also have a database's URL instead of a parameter's name. This throws then, so that no password is printed.
+  parseContext(parseStackSettings, options)
+  return options
 }
 
 /** Returns the options that have a value, as arguments for a shell. */

@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { DeployOptions } from '@bazaar/cli/deploy'
 import { CommandLineError, type promptUser } from '@bazaar/terminal'
 import type { AwsClient } from './aws-client.ts'
+import { readConfiguredContext } from './cdk-settings.ts'
 import { deploy } from './deploy.ts'
 import type { Choices } from './deployed-choices.ts'
 import { type Deployment, formatDeployCommand, requireInstance } from './deployment.ts'
@@ -134,7 +135,7 @@ ${formatShopCommand(deployment, options, '--data-volume', id, '--zone', zone)}`)
 
 /** The options that are inherited from another stack don't count, because they say nothing about this shop. */
 function hasOwnOptions({ deployed, context, isSavedForOther }: Deployment, passed: Choices): boolean {
-  const own = { ...deployed, ...(isSavedForOther ? passed : context) }
+  const own = { ...deployed, ...readConfiguredContext(), ...(isSavedForOther ? passed : context) }
   return shopOptionKeys.some(key => key !== 'commit' && own[key] !== undefined)
 }
 
