@@ -32,19 +32,24 @@ export function readSavedOptions(): SavedOptions {
 /**
  * Returns the stack that the saved options belong to, or null if there are none.
  *
- * Releases up to 1.11 save only a stack and a region that were passed. The sign-in code usually tells the region then.
- * If it doesn't, the region is undefined, and the caller assumes the default one.
+ * A file that was written by hand, or by a release up to 1.11, may name neither a stack nor a region. A deployed
+ * sign-in code then shows where the options went. Without one, they belong to the stack and the region in `configured`,
+ * or else to the default stack. If the region is still undefined, the caller assumes the default one.
+ *
+ * @param configured the context values in cdk.json and ~/.cdk.json
  */
-export function readSavedOwner(): StackPlace | null {
+export function readSavedOwner(configured: Record<string, unknown>): StackPlace | null {
   const options = readSavedOptions()
   if (Object.keys(options).length === 0) return null
 
   const file = readCdkContext() as Record<string, string | undefined>
-  const stackName = (options.stack ?? file[ownerStackKey]) || defaultStackName
+  const defaults = configured as SavedOptions
+  const assumedStack = readSignInCode(defaultStackName)?.wasDeployed ? defaultStackName : defaults.stack
+  const stackName = (options.stack ?? file[ownerStackKey] ?? assumedStack) || defaultStackName
   const code = readSignInCode(stackName)
   const deployedRegion = code?.wasDeployed ? code.target?.split('/')[1] : undefined
 
-  return { stackName, region: options.region || file[ownerRegionKey] || deployedRegion }
+  return { stackName, region: options.region || file[ownerRegionKey] || deployedRegion || defaults.region || undefined }
 }
 
 /** Returns the keys that `target` must not take from the file. There are none if the file is its own, or empty. */

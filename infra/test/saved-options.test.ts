@@ -1,6 +1,8 @@
+import { rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import t from 'tap'
 import { type FakeAccount, volumeId, zone } from './fake-account.ts'
-import { accountId, createAccount, deployWith, synthesize, toFlags } from './fake-cdk.ts'
+import { accountId, createAccount, deployWith, home, synthesize, toFlags } from './fake-cdk.ts'
 
 const { readChoices, readImageId } = await import('../lib/deploy/deployed-choices.ts')
 
@@ -160,4 +162,27 @@ t.test('SSH without a key pair is saved where 1.11, which rejects it, does not l
   await account.run('--key-pair', '')
   await account.run('--ssh-from', '')
   t.strictSame(omitSignInCodes(account), { sshFrom: '', keyPair: '', ...owner })
+})
+
+t.test("options that were saved by hand belong to the stack and the region in the CDK's settings files", async t => {
+  const settingsFile = join(home, '.cdk.json')
+  t.teardown(() => rmSync(settingsFile))
+
+  for (const userContext of [{ region: 'eu-west-1' }, { stack: 'Shop' }]) {
+    writeFileSync(settingsFile, JSON.stringify({ context: userContext }))
+    createClone(production)
+    t.strictSame(listInherited((await synthesize({ userContext })).template), Object.keys(production))
+
+    const account = createClone(production)
+    t.equal(await account.run(...toFlags(userContext)), 0, account.output)
+    t.hasStrict(account.context, production)
+  }
+
+  const code = { code: 'secret', expiresAt: 1, target: `${accountId}/us-east-1`, wasDeployed: true }
+  createClone({ ...production, 'signIn:Bazaar': code })
+  t.strictSame(
+    listInherited((await synthesize({ userContext: { stack: 'Shop' } })).template),
+    Object.keys({ ...regional, ...common }),
+    'unless the clone has deployed the default stack',
+  )
 })

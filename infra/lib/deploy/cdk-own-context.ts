@@ -8,6 +8,7 @@ import {
 } from '../saved-options.ts'
 import type { StackPlace } from '../stack-place.ts'
 import type { Launcher, ReadContext } from './cdk-context.ts'
+import { readConfiguredContext } from './cdk-settings.ts'
 import type { Choices } from './deployed-choices.ts'
 
 /** The CDK's context without another stack's options. The CDK merges the saved ones, whichever stack they belong to. */
@@ -29,7 +30,7 @@ export class OwnContext {
     this.#launcher = launcher
     this.#region = String(readMerged('region') ?? '') || defaultRegion
 
-    const owner = readSavedOwner()
+    const owner = readSavedOwner(readConfiguredContext())
     this.#owner = owner && { ...owner, region: owner.region ?? defaultRegion }
 
     // A zone that was passed with another volume may equal the saved one.
