@@ -186,3 +186,15 @@ t.test("options that were saved by hand belong to the stack and the region in th
     'unless the clone has deployed the default stack',
   )
 })
+
+t.test('a new sign-in link leaves the record of the region that 1.11 deployed to', async t => {
+  const code = { code: 'secret', expiresAt: 1, target: `${accountId}/us-east-1`, wasDeployed: true }
+  const shop = await deployWith({}, { SignInDigest: `${'a'.repeat(64)}@2020-01-01T00:00:00Z` })
+  shop.context = { ...production, 'signIn:Bazaar': code }
+  t.equal(await shop.run('login'), 0, shop.output)
+
+  const account = createClone(shop.context)
+  process.env.AWS_REGION = 'eu-west-1'
+  t.equal(await account.run(), 0, account.output)
+  t.strictSame(listLeftOut(account), [leftOutForRegion])
+})

@@ -1,6 +1,12 @@
 import { formatSignInDigest, parseSignInDigest, type SignInDigest } from '@bazaar/contract'
 import type { promptUser } from '@bazaar/terminal'
-import { generateSignInCode, getSignInResourceName, saveSignInCode, toSignInDigest } from '../sign-in.ts'
+import {
+  generateSignInCode,
+  getSignInResourceName,
+  readSignInCode,
+  saveSignInCode,
+  toSignInDigest,
+} from '../sign-in.ts'
 import { printSignInLink } from '../sign-in-messages.ts'
 import { type Deployment, formatDeployCommand, getStackPlace, requireInstance } from './deployment.ts'
 import { DeployError } from './error.ts'
@@ -30,8 +36,11 @@ export async function createSignInLink(deployment: Deployment, prompt: typeof pr
     await aws.startInstance(instance.id)
   }
 
+  // If a release up to 1.11 has saved the options, the old code's target may be the only record of their region.
+  const target = readSignInCode(stackName)?.target
+
   // The code is saved first, so that `bazaar deploy status` can print the link if this command is interrupted.
-  const code = { ...generateSignInCode(Date.now()), wasDeployed: true }
+  const code = { ...generateSignInCode(Date.now()), target, wasDeployed: true }
   const template = replaceSignInDigest(await aws.getTemplate(stackName), previous, toSignInDigest(code))
   saveSignInCode(stackName, code)
 
