@@ -82,7 +82,7 @@ export function replaceSavedOptions(owner: StackPlace, options: SavedOptions): v
   writeCdkContext({ ...Object.fromEntries(others), ...stored, ...ownerKeys })
 }
 
-/** Records the region of options that a release up to 1.11 has saved, before a new sign-in code erases its trace. */
+/** Records which region the saved options belong to, unless the file already says so. */
 export function recordSavedRegion(region: string): void {
   const file = readCdkContext()
   if (file[ownerRegionKey] === undefined) writeCdkContext({ ...file, [ownerRegionKey]: region })

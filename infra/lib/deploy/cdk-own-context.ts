@@ -33,7 +33,7 @@ export class OwnContext {
     const owner = readSavedOwner(readConfiguredContext())
     this.#owner = owner && { ...owner, region: owner.region ?? defaultRegion }
 
-    // A zone that was passed with another volume may equal the saved one.
+    // If another volume was passed, its zone stays, even if that equals the saved zone.
     this.#omittedKeys = listForeignKeys(this.#owner, { stackName, region: this.#region }).filter(
       key => this.#isFromFile(key) && (key !== 'zone' || this.#isFromFile('dataVolume')),
     )
@@ -42,7 +42,7 @@ export class OwnContext {
   read(key: string): unknown {
     if (this.#omittedKeys.includes(key as ContextKey)) return undefined
 
-    // Without a key pair, `sshFrom` is saved under a key that the CDK doesn't take for it.
+    // Without a key pair, `sshFrom` is saved as `saved:sshFrom`, so the merged context lacks it.
     return this.#readMerged(key) ?? (key === 'sshFrom' ? this.#saved.sshFrom : undefined)
   }
 
@@ -56,7 +56,10 @@ export class OwnContext {
     return `${message}, with npx cdk if the value is the same`
   }
 
-  /** Call this before saving a sign-in code, since one for another region may replace the one that tells the owner's. */
+  /**
+   * In a file from a release up to 1.11, the sign-in code may be the only record of the options' region. Call this
+   * before saving a new code, which may be for another region.
+   */
   keepOwnerRegion(): void {
     const ownerRegion = this.#owner?.region
     if (ownerRegion !== undefined && ownerRegion !== this.#region) recordSavedRegion(ownerRegion)
