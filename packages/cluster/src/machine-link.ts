@@ -19,7 +19,10 @@ const tlsOptions = { minVersion: 'TLSv1.3', ciphers: 'TLS_AES_128_GCM_SHA256' } 
 const connectTimeoutMs = 4 * maxRoundTripMs
 const reconnectDelayMs = 200
 
-/** How long a running peer may take to connect: one attempt that began too early and times out, and then the next. */
+/**
+ * How long a running peer may take to connect. Its current attempt may have begun before this node listened, so that
+ * attempt may time out first.
+ */
 export const peerConnectGraceMs = 2 * connectTimeoutMs + reconnectDelayMs
 
 /** How many incoming connections may be in the TLS handshake at once. Beyond that, the oldest one is closed. */

@@ -64,14 +64,14 @@ t.test('a stopped node says that it has reached no other', async t => {
   ])
 })
 
-t.test("product files differ only if both nodes have one, and neither runs version 1.11's supervisor", async t => {
-  const getDigests = async (productFileDigest?: string) => (await createNode({ productFileDigest }).status()).digests
-  const local = await getDigests('one')
-  const peers = [local, await getDigests('two'), await getDigests(), { token: local.token, products: 'prices' }]
+t.test('product files differ only if both their bytes and their products do', async t => {
+  const getDigests = async (productFileDigest: string, price: number) =>
+    (await createNode({ productFileDigest, products: [{ name: 'LP', price, quantity: 1 }] }).status()).digests
+  const local = await getDigests('one', 24)
 
-  t.strictSame(
-    peers.map(peer => listDrift(local, peer)),
-    [[], ['products'], [], []],
-  )
-  t.notOk('products' in local, 'version 1.11 would compare this member with its own')
+  t.strictSame(listDrift(local, await getDigests('two', 30)), ['products'])
+  t.strictSame(listDrift(local, await getDigests('one', 30)), [], 'a sale has ended')
+  t.strictSame(listDrift(local, await getDigests('two', 24)), [], 'only the line endings differ')
+  t.strictSame(listDrift(local, (await createNode().status()).digests), [], 'the peer has no file')
+  t.strictSame(listDrift(local, { token: local.token, products: 'other' }), [], 'the peer runs version 1.11')
 })

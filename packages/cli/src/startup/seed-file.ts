@@ -60,7 +60,7 @@ export function serveSeedFile(): void {
   })
 }
 
-/** Covers the file and how its columns are read. The products won't do, because a sale's price depends on the day. */
+/** Hashes the file and how its columns are read. Unlike the products' prices, these don't change when a sale ends. */
 function hashSeedFile(bytes: Uint8Array, columns: readonly FileColumn[]): string {
   const roles = columns.map(({ role }) => role)
   return createHash('sha256').update(bytes).update(JSON.stringify(roles)).digest('hex')

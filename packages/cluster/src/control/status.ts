@@ -51,7 +51,10 @@ export interface SupervisorStatus {
   /** The leader's name; null if there is none. If two replicas claim to be the leader, the higher term wins. */
   leader: string | null
   processes: ProcessStatus[]
-  /** Only in a multi-node shop: this node's name. In `machines`, `trouble` says why a node is unreachable. */
+  /**
+   * Only in a multi-node shop: this node's name. In `machines`, `trouble` says why a node is unreachable. For this node
+   * itself, it names the peers that can't reach it.
+   */
   machine?: string
   /** `differs` says whether a node's owner's token or product file differs from this node's. Omitted if neither does. */
   machines?: { name: string; trouble: string | null; differs?: ('token' | 'products')[] }[]

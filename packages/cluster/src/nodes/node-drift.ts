@@ -15,16 +15,17 @@ import { type SupervisorStatus, sendProcessRequest } from '../control/status.ts'
 const shareTimeoutMs = 5000
 
 /**
- * `productFile` is missing on a node without a product file. Version 1.11 sends `products` instead, a hash of the
- * prices on the day that it started, which can't be compared with it.
+ * `products` covers the products as they were read at the node's start, and `productFile` the file's bytes. A node
+ * without a product file sends neither, and version 1.11 sends only `products`.
  */
-type NodeDigests = { token?: string; productFile?: string | undefined }
+type NodeDigests = { token?: string; products?: string | undefined; productFile?: string | undefined }
 
 /** What a node reports to the other nodes. A supervisor before version 1.11 sends no digests. */
 export type NodeStatus = SupervisorStatus & { digests?: NodeDigests }
 
 /** Extends `control` for the socket that the other nodes reach: it reports the digests, and accepts a new token. */
 export function createNodeControl(control: ClusterControl, dataDir: string, settings: ClusterSettings): ServedControl {
+  const products = settings.products?.length ? hash('sha256', JSON.stringify(settings.products)) : undefined
   const enqueue = createSerialQueue()
 
   // An unreadable file shows up as a different token, instead of making the whole node look down.
@@ -34,7 +35,7 @@ export function createNodeControl(control: ClusterControl, dataDir: string, sett
     ...control,
     async status(): Promise<NodeStatus> {
       const token = hash('sha256', settings.adminToken || (await readTokenFile()).trim())
-      return { ...(await control.status()), digests: { token, productFile: settings.productFileDigest } }
+      return { ...(await control.status()), digests: { token, products, productFile: settings.productFileDigest } }
     },
     async setAdminToken(token) {
       if (settings.adminToken) throw new ClusterError('WRONG_STATE', 'this node uses ADMIN_TOKEN')
@@ -46,7 +47,10 @@ export function createNodeControl(control: ClusterControl, dataDir: string, sett
 
 export function listDrift(local: NodeDigests = {}, peer: NodeDigests = {}): ('token' | 'products')[] {
   const differs = (name: keyof NodeDigests) => local[name] && peer[name] && local[name] !== peer[name]
-  return [...(differs('token') ? ['token' as const] : []), ...(differs('productFile') ? ['products' as const] : [])]
+
+  // One file gives other products after its sale has ended, and a file with other line endings gives the same products.
+  const isDifferent = { token: differs('token'), products: differs('products') && differs('productFile') }
+  return (['token', 'products'] as const).filter(name => isDifferent[name])
 }
 
 /** Gives every node the token that this one has just saved. Returns advice for each node that may not have it. */
