@@ -48,7 +48,7 @@ export function createNodeControl(control: ClusterControl, dataDir: string, sett
 export function listDrift(local: NodeDigests = {}, peer: NodeDigests = {}): ('token' | 'products')[] {
   const differs = (name: keyof NodeDigests) => local[name] && peer[name] && local[name] !== peer[name]
 
-  // One file gives other products after its sale has ended, and a file with other line endings gives the same products.
+  // Both digests must differ. When a sale ends, only `products` changes. Line endings change only `productFile`.
   const isDifferent = { token: differs('token'), products: differs('products') && differs('productFile') }
   return (['token', 'products'] as const).filter(name => isDifferent[name])
 }

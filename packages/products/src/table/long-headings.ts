@@ -214,7 +214,7 @@ const measurementPatterns = [
   /[([](?:(?:in|en|em) )?(?:in\.?|[mglLVW"]|°[CF])[)\]]$|\s(?:in|en|em) [mgl]$/,
 ]
 
-/** `Bottles (750 ml)` counts items of that size, and `Warehouse (kg)` is what a place holds. */
+/** Text before a unit that suggests stock: an item and its size (`Bottles 750 ml`), or a place (`Warehouse (kg)`). */
 const countedSubjectPattern = /^(?:\p{L}+[\s(]+\d[\d.,]*|(?:warehouse|store|shop) ?)$/iu
 
 /** Whether a heading ends in a unit, unless the words before the unit suggest stock, as in `Remaining (kg)`. */
