@@ -81,7 +81,23 @@ t.test("the AWS guide's released anchors lead to their sections on the page for 
   ]
   const findNextLink = (anchor: string) => /\]\((.+?)\)/.exec(readRepoFile(guide).split(`id="${anchor}"`)[1] ?? '')?.[1]
   for (const anchor of movedAnchors) t.equal(findNextLink(anchor), `aws-shop.md#${anchor}`)
-  t.equal(findNextLink('deploy-the-shop'), 'aws-shop.md#deploy-a-real-shop')
+
+  const mergedAnchors = {
+    'backups-and-recovery': ['backups', 'nightly-backups-to-s3'],
+    'deploy-a-real-shop': ['deploy-the-shop', 'the-sign-in-link', 'who-can-order'],
+    'manage-the-deployment': ['limits'],
+  }
+  for (const [section, anchors] of Object.entries(mergedAnchors)) {
+    for (const anchor of anchors) t.equal(findNextLink(anchor), `aws-shop.md#${section}`, anchor)
+  }
+})
+
+t.test("every command of the AWS trial names its stack, so that it can't reach a real shop", async t => {
+  const commands = readRepoFile('docs/operations/aws.md').match(/(?:npx cdk|bazaar deploy) [^`\n]*/g) ?? []
+  const withoutStack = commands.filter(command => !/ (?:-c stack=|--stack )BazaarTrial\b/.test(command))
+
+  t.not(commands.length, 0)
+  t.strictSame(withoutStack, [])
 })
 
 t.test('the index links to every page', async t => {
