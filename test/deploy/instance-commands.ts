@@ -189,7 +189,7 @@ export async function testLostLog(t: Test, instance: MockEc2Instance): Promise<v
   await waitUntilReady()
 }
 
-/** Follows the guide's commands a year before the date that they name, once more with that year, and then as printed. */
+/** Archives with the guide's commands for 2025, tries the same date again, and then archives for 2026. */
 export async function testArchiving(t: Test, instance: MockEc2Instance, commands: string): Promise<void> {
   const { run, waitUntilReady } = createShell(instance)
   const archive = (date: string) => run(commands.replace('2026-01-01', date))

@@ -2,10 +2,10 @@ import type { DeployedInstance } from './aws-client.ts'
 import { isShopReady } from './cdk.ts'
 import { type Deployment, formatDeployCommand, requireInstance } from './deployment.ts'
 
-/** The states of a stack whose resources all belong to one deployment. */
+/** The states in which CloudFormation has completed a deployment or its rollback. */
 const settledPattern = /^(CREATE|UPDATE|UPDATE_ROLLBACK)_COMPLETE/
 
-/** Says whether the commit that `previous` ran is back, after the CDK has failed to update its stack. */
+/** After the CDK has failed, says whether the previous commit is back. `previous` is the instance before the update. */
 export async function describeFailedUpdate(deployment: Deployment, previous: DeployedInstance): Promise<string> {
   const subject = `the previous commit ${shortenCommit(previous.commit)}`
   const statusAdvice = `check the shop with ${formatDeployCommand(deployment, 'status')}`

@@ -2,7 +2,10 @@ import type { CatalogStatus, ReplicaStatus } from '@bazaar/contract'
 
 const responseTimeoutMs = 5_000
 
-/** A replica or catalog in `GET /cluster`. Fields are missing if it's down or old, or if they need a token. */
+/**
+ * A replica or catalog in `GET /cluster`. Fields are missing if the process is down or runs an old release. The log's
+ * position is also missing if orders need a token.
+ */
 export type RemoteProcessStatus = { name: string; role: string; lag?: number } & Partial<
   Omit<ReplicaStatus & CatalogStatus, 'role'>
 >
