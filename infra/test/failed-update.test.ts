@@ -26,9 +26,12 @@ async function update(account: FakeAccount): Promise<(number | string)[]> {
   return [exitCode, ...(account.output.match(/(?<=^bazaar: ).*previous commit.*/gm) ?? [])]
 }
 
-t.test('after a rollback, the previous commit counts as back only once the shop is ready', async t => {
+t.test('after a rollback, a ready shop is not taken as proof that the previous commit is running', async t => {
   const account = createAccount('UPDATE_ROLLBACK_COMPLETE')
-  t.strictSame(await update(account), [1, `${subject} is back, and the shop is ready`])
+  t.strictSame(await update(account), [
+    1,
+    `${subject} is deployed again, and the shop is ready, but it may still be running the failed update, and restart once more: in a few minutes, ${statusAdvice}`,
+  ])
   t.match(account.requests.bazaar, / deploy check --url http:\/\/192\.0\.2\.7 --wait 180s$/)
 
   const closed = createAccount('UPDATE_ROLLBACK_COMPLETE')

@@ -28,9 +28,12 @@ export async function describeFailedUpdate(deployment: Deployment, previous: Dep
 
     // CloudFormation completes a rollback when the instance starts, without waiting for the shop.
     console.log(`waiting for ${subject} to take orders`)
-    if (httpUrl !== null && (await isShopReady(httpUrl))) return `${subject} is back, and the shop is ready`
+    const isReady = httpUrl !== null && (await isShopReady(httpUrl))
+    if (!isReady) return `${subject} is deployed again, but the shop isn't ready: ${statusAdvice}`
 
-    return `${subject} is deployed again, but the shop isn't ready: ${statusAdvice}`
+    // A boot first starts the services that were installed last, which may be the failed update's.
+    const caveat = 'it may still be running the failed update, and restart once more'
+    return `${subject} is deployed again, and the shop is ready, but ${caveat}: in a few minutes, ${statusAdvice}`
   } catch (error) {
     return `can't tell whether ${subject} is back (${(error as Error).message}): ${statusAdvice}`
   }
