@@ -198,3 +198,14 @@ t.test('a new sign-in link leaves the record of the region that 1.11 deployed to
   t.equal(await account.run(), 0, account.output)
   t.strictSame(listLeftOut(account), [leftOutForRegion])
 })
+
+t.test("a new sign-in link doesn't give the options to a region that 1.11 has only synthesized for", async t => {
+  const code = { code: 'secret', expiresAt: 1, target: `${accountId}/eu-west-1` }
+  const shop = await deployWith({}, { SignInDigest: `${'a'.repeat(64)}@2020-01-01T00:00:00Z` })
+  shop.context = { ...production, 'signIn:Bazaar': code }
+  t.equal(await shop.run('login'), 0, shop.output)
+
+  const account = createClone(shop.context)
+  t.equal(await account.run('--region', 'eu-west-1'), 0, account.output)
+  t.strictSame(listLeftOut(account), [leftOutForRegion])
+})

@@ -37,7 +37,9 @@ export async function createSignInLink(deployment: Deployment, prompt: typeof pr
   }
 
   // If a release up to 1.11 has saved the options, the old code's target may be the only record of their region.
-  const target = readSignInCode(stackName)?.target
+  // A code that was never deployed proves nothing, because `cdk synth` for any region saves one.
+  const oldCode = readSignInCode(stackName)
+  const target = oldCode?.wasDeployed ? oldCode.target : undefined
 
   // The code is saved first, so that `bazaar deploy status` can print the link if this command is interrupted.
   const code = { ...generateSignInCode(Date.now()), target, wasDeployed: true }
