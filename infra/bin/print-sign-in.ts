@@ -9,7 +9,7 @@ const outputsByStack: Record<string, StackOutputs> = JSON.parse(readFileSync(pro
 for (const [stackName, outputs] of Object.entries(outputsByStack)) {
   markSignInCodeDeployed(stackName)
 
-  // The CDK's file doesn't say where the stack is, but the command in this output does.
+  // The outputs file doesn't list the stack's region, so it's read from the command in `SignInUsage`.
   const region = /--region (\S+)/.exec(outputs.SignInUsage ?? '')?.[1]
   printSignInLink('sign in  ', { stackName, region }, outputs)
 }

@@ -41,7 +41,7 @@ export function getRequestedOptions({ deployed, context, settings: { commit, rep
   // A file that was written by hand may have numbers.
   const options = Object.fromEntries(shopOptionKeys.map(key => [key, String(merged[key] ?? '')]))
 
-  // It may also have a database's URL instead of a parameter's name. This throws then, so that no password is printed.
+  // Validate the options before they're printed, because `database` may wrongly hold a URL with a password.
   parseContext(parseStackSettings, options)
   return options
 }

@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process'
 import { type DeployedUnits, getServiceName, getUnitName, recoveredUptimeMs } from '@bazaar/cluster'
 import { plannedRestartStatus } from '@bazaar/contract'
 
-/** A process keeps crashing after this many crashes in a row, over at least this long. A short burst doesn't count. */
+/** A process counts as broken once it has crashed this many times in a row, over at least this long. */
 const minCrashCount = 5
 const minCrashSpanMs = 10_000
 
