@@ -209,3 +209,22 @@ t.test("a new sign-in link doesn't give the options to a region that 1.11 has on
   t.equal(await account.run('--region', 'eu-west-1'), 0, account.output)
   t.strictSame(listLeftOut(account), [leftOutForRegion])
 })
+
+t.test("a plain deployment keeps its options if the CDK's settings files choose the stack or the region", async t => {
+  const settingsFile = join(home, '.cdk.json')
+  t.teardown(() => rmSync(settingsFile))
+
+  const places = [
+    [{ region: 'eu-west-1' }, { 'saved:region': 'eu-west-1' }],
+    [{ stack: 'Shop' }, { 'saved:stack': 'Shop' }],
+  ]
+  for (const [userContext, savedPlace] of places) {
+    writeFileSync(settingsFile, JSON.stringify({ context: userContext }))
+    const account = createClone(production)
+    t.equal(await account.run(), 0, account.output)
+    t.strictSame(omitSignInCodes(account), { ...production, ...owner, ...savedPlace })
+
+    const { template } = await synthesize({ userContext, startedBy: 'bazaar' })
+    t.strictSame(listInherited(template), Object.keys(production))
+  }
+})
