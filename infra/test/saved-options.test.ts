@@ -228,3 +228,14 @@ t.test("a plain deployment keeps its options if the CDK's settings files choose 
     t.strictSame(listInherited(template), Object.keys(production))
   }
 })
+
+t.test("destroy is about the stack that the CDK's settings files choose, because the CDK deletes that one", async t => {
+  const settingsFile = join(home, '.cdk.json')
+  t.teardown(() => rmSync(settingsFile))
+  writeFileSync(settingsFile, JSON.stringify({ context: { stack: 'Shop' } }))
+
+  const account = createClone({})
+  await account.run('destroy', '--yes')
+  t.match(account.output, /\bShop\b/)
+  t.notMatch(account.output, /\bBazaar\b/)
+})
