@@ -52,13 +52,22 @@ export function planSignIn(saved: SignInCode | null, target: SignInTarget | null
 
   const { name, previous, hasInstance } = target
   if (previous !== null && hasInstance) {
-    return { signIn: previous, saved: saved && { ...saved, wasDeployed: true }, isNew: false }
+    return { signIn: previous, saved: saved && retireCode(saved, name), isNew: false }
   }
 
   const isSavedDeployed = saved !== null && toSignInDigest(saved).digest === previous?.digest
   const isUnused = saved !== null && !saved.wasDeployed && !isSavedDeployed && (saved.target ?? name) === name
   const code = isUnused && saved.expiresAt - now >= minRemainingLifetimeMs ? saved : generateSignInCode(now)
   return { signIn: toSignInDigest(code), saved: { ...code, target: name }, isNew: true }
+}
+
+/**
+ * Keeps a code from being deployed later. A code that was only synthesized for another region loses its target, because
+ * a deployed code's target says which region the saved options belong to.
+ */
+function retireCode(code: SignInCode, currentTarget: string): SignInCode {
+  const isForOtherTarget = !code.wasDeployed && (code.target ?? currentTarget) !== currentTarget
+  return { ...code, wasDeployed: true, ...(isForOtherTarget && { target: undefined }) }
 }
 
 export function generateSignInCode(now: number): SignInCode {

@@ -69,3 +69,11 @@ t.test('a malformed digest is rejected without being quoted', async t => {
     t.throws(() => parseSignInDigest(text), { message: /^BAZAAR_SIGN_IN_DIGEST must be .* 2026-03-01T12:00:00Z$/ })
   }
 })
+
+t.test("a code that was only synthesized for another region doesn't count as deployed there", async t => {
+  const elsewhere = { ...generateSignInCode(now), target: 'account/other-region' }
+  t.hasStrict(planSignIn(elsewhere, runningStack, now).saved, { wasDeployed: true, target: undefined })
+
+  const deployedElsewhere = { ...elsewhere, wasDeployed: true }
+  t.strictSame(planSignIn(deployedElsewhere, runningStack, now).saved, deployedElsewhere)
+})

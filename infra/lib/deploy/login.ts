@@ -37,7 +37,7 @@ export async function createSignInLink(deployment: Deployment, prompt: typeof pr
   }
 
   // If a release up to 1.11 has saved the options, the old code's target may be the only record of their region.
-  // A code that was never deployed proves nothing, because `cdk synth` for any region saves one.
+  // That holds only if the code was deployed, because `cdk synth` saves a code for whichever region it runs in.
   const oldCode = readSignInCode(stackName)
   const target = oldCode?.wasDeployed ? oldCode.target : undefined
 
