@@ -1,6 +1,6 @@
 /** The options and the commit that make a shop what it is, in a form that outlives its stack: a printed command. */
 import { type ContextKey, contextKeyDescriptions } from '@bazaar/cli/deploy'
-import { toFlagName } from '@bazaar/contract'
+import { shellQuote, toFlagName } from '@bazaar/contract'
 import { parseStackSettings } from '../settings.ts'
 import { explainAwsError } from './aws-errors.ts'
 import { readConfiguredContext } from './cdk-settings.ts'
@@ -64,7 +64,6 @@ export function formatShopCommand(deployment: Deployment, options: Choices | nul
 }
 
 function formatFlag(key: ContextKey, value: string): string {
-  const quoted = /^[\w,./:@-]+$/.test(value) ? value : `'${value.replaceAll("'", `'\\''`)}'`
   // As a separate argument, a value with a leading hyphen would be taken for an option.
-  return `--${toFlagName(key)}${value.startsWith('-') ? '=' : ' '}${quoted}`
+  return `--${toFlagName(key)}${value.startsWith('-') ? '=' : ' '}${shellQuote(value)}`
 }
