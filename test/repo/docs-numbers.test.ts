@@ -1,5 +1,5 @@
 import { globSync } from 'node:fs'
-import { shopSettings } from '@bazaar/contract'
+import { alertKinds, shopSettings } from '@bazaar/contract'
 import t from 'tap'
 import { contextKeyDescriptions } from '../../packages/cli/src/commands/deploy-options.ts'
 import { injectedBugs } from '../simulation/bug-catalog.ts'
@@ -76,6 +76,12 @@ t.test('the table of context keys has every key of the stack, once', async t => 
   const rows = extractTableRows('docs/operations/aws-shop.md')
   const keys = rows.flatMap(([firstCell = '']) => firstCell.match(/(?<=`)\w+(?=`)/g) ?? [])
   t.strictSame(keys.sort(), Object.keys(contextKeyDescriptions).sort())
+})
+
+t.test('the page on alerts has a row for every kind of alert, and for no other', async t => {
+  const rows = extractTableRows('docs/operations/alerts.md')
+  const kinds = new Set(rows.flatMap(([firstCell = '']) => firstCell.match(/(?<=`)[\w-]+(?=`)/g) ?? []))
+  t.strictSame([...kinds].sort(), alertKinds.toSorted())
 })
 
 const sentences = docPaths.flatMap(document => extractSentences(document).map(sentence => ({ document, sentence })))

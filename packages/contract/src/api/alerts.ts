@@ -4,9 +4,14 @@ import { member, optional, Timestamp } from '../util/schema.ts'
 /**
  * Every kind of alert, most urgent first. Money and legal deadlines come before the state of the servers.
  *
- * Return a new kind from one of the `alertSources` in a feature's `index.ts`. The type check then points to the places
- * that need its wording and who may see it. An alert about an order also needs a rank in
- * `packages/web/src/admin/home/attention-items.ts`. Describe it in docs/operations/alerts.md.
+ * To add one:
+ * 1. List its kind here. The type check then points to the places that need its wording and who may see it.
+ * 2. Return it from one of the `alertSources` in a feature's `index.ts`. Those are read once, when the feature is
+ *    created. A watcher that starts later, or that belongs to the core, calls `AlertCenter.addSource` instead.
+ * 3. If it's about an order, give it a rank in `packages/web/src/admin/home/attention-items.ts`.
+ * 4. Give it a row in docs/operations/alerts.md.
+ * 5. The rule `BazaarNeedsAttention` in docs/prometheus-rules.yml fires for every kind. If another rule there covers
+ *    the same problem, add the kind to the exclusion list of `BazaarNeedsAttention`, or both rules fire.
  */
 export const alertKinds = [
   'withdrawal',
