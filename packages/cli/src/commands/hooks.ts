@@ -211,7 +211,8 @@ async function resume(dataDirectory: string, urlText: string | undefined, after:
   const pause = await findShopPause(dataDirectory)
   const isForShopOnly = pause !== null && urlText === undefined && after === null
 
-  // The webhook goes first, so that the confirmed shop doesn't send events that `--after` skips.
+  // A paused shop starts sending events as soon as it's confirmed. So the webhook's position is moved before that, or
+  // the shop would send the events that `--after` is meant to skip.
   if (!isForShopOnly) await resumeWebhook(dataDirectory, urlText, after)
   if (pause === null) return
 

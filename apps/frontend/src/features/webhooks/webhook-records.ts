@@ -3,7 +3,10 @@ import type { WebhookDefinition, WebhookProgress, WebhookRemoval } from '@bazaar
 import type { SharedState } from '../../records/shared-state.ts'
 import type { SharedWebhooks, WebhookChange } from './merge.ts'
 
-/** The value that replaces a removed webhook's progress. The record's encrypted body is the hash of the URL. */
+/**
+ * When a webhook is removed, its progress record stays and gets this value. That record's body then holds the encrypted
+ * hash of the webhook's URL.
+ */
 const removedValue = 'removed'
 
 /** Failure reasons, or parts of them, that can't contain the receiver's host or address. */

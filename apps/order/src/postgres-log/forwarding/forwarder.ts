@@ -222,8 +222,10 @@ export class Forwarder<Response extends object> {
   }
 
   /**
-   * Listens to a channel and, on the leader, starts serving the requests that are waiting. Returns the error if that
-   * failed in a way that another server might avoid. Otherwise, returns null.
+   * Listens to `channel`. On the leader, this also starts serving the requests that are already waiting.
+   *
+   * Returns the error after a failure that may be this server's own, because another leader could then do better.
+   * Returns null after a success, and after a failure that all servers share.
    */
   async #listen(channel: string): Promise<BazaarError | null> {
     const { kind, session } = this.#deps

@@ -146,8 +146,8 @@ export class CatchUp {
   }
 
   /**
-   * Updates `#closedAt`, and returns how long checkout has been closed for the catch-up. While the shop is paused, this
-   * returns 0, because another alert already says why checkout is closed.
+   * Returns how long checkout has been waiting for the catch-up, and keeps the start of that wait in `#closedAt`.
+   * A paused shop counts as not waiting, because the `paused` alert already says why its checkout is closed.
    */
   #trackClosedMs(): number {
     const { account, clock } = this.#deps
