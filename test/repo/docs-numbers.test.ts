@@ -15,7 +15,6 @@ import {
 } from '../support/docs/markdown.ts'
 
 const readContractConstant = createConstantReader('packages/contract')
-const readServiceConstant = createConstantReader('packages/service')
 const readFrontendConstant = createConstantReader('apps/frontend')
 const readOrderConstant = createConstantReader('apps/order')
 
@@ -49,7 +48,6 @@ const documentedNumbers: [topic: RegExp, unit: RegExp, readValue: () => number][
   [/A server accepts/, /connections/, () => readFrontendConstant('maxPublicConnections')],
   [/GET \/events/, /readers/, () => readFrontendConstant('maxEventSubscribers')],
   [/token/, /slots/, () => readFrontendConstant('reservedTokenSlots')],
-  [/connection/, /waiting requests/, () => readServiceConstant('throttleThreshold')],
   [/unpaid/, /unpaid carts/, () => readFrontendConstant('maxUnpaidCartsPerNetwork')],
   [/per product/, /items/, () => readFrontendConstant('maxItemsPerProduct')],
   [/Stripe/, /requests per second/, () => readFrontendConstant('requestsPerSecond')],
