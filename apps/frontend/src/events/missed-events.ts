@@ -1,4 +1,4 @@
-import type { CatalogChange, PositionMap, ReadResult } from '@bazaar/contract'
+import { type CatalogChange, CoalescedCall, type PositionMap, type ReadResult } from '@bazaar/contract'
 import type { Drafts } from '../products/drafts.ts'
 
 /**
@@ -37,7 +37,10 @@ interface MissedEvents {
 export class MissedEventLoader {
   readonly #deps: MissedEventLoaderDeps
   readonly #pendingFetches = new Map<number, Promise<MissedEvents>>()
+  readonly #draftLoader = new CoalescedCall(() => this.#loadDraftChunks())
   #snapshot: MissedEvents | null = null
+  /** The events for all products that were published or became drafts. After a start, that may be every product. */
+  #draftEvents: Omit<MissedEvents, 'index'> | null = null
 
   constructor(deps: MissedEventLoaderDeps) {
     this.#deps = deps
@@ -49,12 +52,28 @@ export class MissedEventLoader {
     const missed = await this.#loadProductChanges(after, latestIndex)
 
     // A client that starts from the beginning gets every public product, and must not learn a draft's name.
-    const draftChanges = after === 0 ? [] : await getDrafts().listChanges(after, Number.POSITIVE_INFINITY)
-    if (draftChanges.length === 0) return missed
+    if (after === 0 || getDrafts().changedAtIndex <= after) return missed
 
-    // These events repeat the client's last ID, so that it misses nothing if it's disconnected right after them.
-    const text = draftChanges.map(change => formatProductEvent(change, positions.toPosition(after))).join('')
-    return { ...missed, chunks: [{ bytes: Buffer.from(text), lastIndex: after }, ...missed.chunks] }
+    // The shared events have no IDs. The client keeps its last one, so it misses nothing if it's disconnected here.
+    const lastId = { bytes: Buffer.from(`id: ${positions.toPosition(after)}\n\n`), lastIndex: after }
+    const draftChunks = (await this.#draftLoader.run()).filter(({ lastIndex }) => lastIndex > after)
+    return { ...missed, chunks: [lastId, ...draftChunks, ...missed.chunks] }
+  }
+
+  async #loadDraftChunks(): Promise<EventChunk[]> {
+    const drafts = this.#deps.getDrafts()
+    const draftIndex = drafts.changedAtIndex
+    if (this.#draftEvents?.draftIndex === draftIndex) return this.#draftEvents.chunks
+
+    // A chunk has the events of only one log entry, so that a client gets none that it has already seen.
+    const changes = await drafts.listChanges(0, draftIndex)
+    const chunks: EventChunk[] = []
+    for (const entryChanges of Map.groupBy(changes, ({ index }) => index).values()) {
+      chunks.push(...(await formatChunks(entryChanges, formatEventWithoutId)))
+    }
+
+    this.#draftEvents = { chunks, draftIndex }
+    return chunks
   }
 
   async #loadProductChanges(after: number, latestIndex: number): Promise<MissedEvents> {
@@ -85,26 +104,38 @@ export class MissedEventLoader {
     const drafts = getDrafts()
     const draftIndex = drafts.changedAtIndex
     const changes = data.filter(({ name = '' }) => !drafts.has(name))
-    const chunks: EventChunk[] = []
-    let text = ''
-
-    for (const [changeIndex, change] of changes.entries()) {
-      text += formatProductEvent(change, positions.toPosition(change.index))
-      const isLast = changeIndex === changes.length - 1
-      if (text.length < chunkLength && !isLast) continue
-
-      chunks.push({ bytes: Buffer.from(text), lastIndex: change.index })
-      text = ''
-
-      // Let other requests run in between.
-      await new Promise(setImmediate)
-    }
-
+    const chunks = await formatChunks(changes, change => formatProductEvent(change, positions.toPosition(change.index)))
     return { index, chunks, draftIndex }
   }
 }
 
+async function formatChunks(
+  changes: readonly CatalogChange[],
+  formatEvent: (change: CatalogChange) => string,
+): Promise<EventChunk[]> {
+  const chunks: EventChunk[] = []
+  let text = ''
+
+  for (const [changeIndex, change] of changes.entries()) {
+    text += formatEvent(change)
+    const isLast = changeIndex === changes.length - 1
+    if (text.length < chunkLength && !isLast) continue
+
+    chunks.push({ bytes: Buffer.from(text), lastIndex: change.index })
+    text = ''
+
+    // Let other requests run in between.
+    await new Promise(setImmediate)
+  }
+
+  return chunks
+}
+
 /** Formats a server-sent event. `id` is the position that a client resumes from if it reconnects. */
-export function formatProductEvent({ name, index, ...state }: CatalogChange, id: number): string {
-  return `id: ${id}\nevent: product\ndata: ${JSON.stringify({ name, index, ...state })}\n\n`
+export function formatProductEvent(change: CatalogChange, id: number): string {
+  return `id: ${id}\n${formatEventWithoutId(change)}`
+}
+
+function formatEventWithoutId({ name, index, ...state }: CatalogChange): string {
+  return `event: product\ndata: ${JSON.stringify({ name, index, ...state })}\n\n`
 }

@@ -366,7 +366,7 @@ tap.test('a subscriber that starts at 0 gets every product and can resume after 
 })
 
 /** Each product has changed once, and the last change is at `count`. `reads` has the index of each catalog read. */
-function setUpMissedEvents(count: number) {
+function setUpMissedEvents(count: number, drafts = noDrafts) {
   const changes = Array.from({ length: count }, (_, offset) => ({ ...tux(offset + 1), name: `P${offset}` }))
   const reads: number[] = []
   const changedSince = async (index: number) => {
@@ -375,7 +375,7 @@ function setUpMissedEvents(count: number) {
   }
 
   return {
-    loader: new MissedEventLoader({ changedSince, positions: new PositionMap(), getDrafts: () => noDrafts }),
+    loader: new MissedEventLoader({ changedSince, positions: new PositionMap(), getDrafts: () => drafts }),
     reads,
   }
 }
@@ -410,6 +410,29 @@ tap.test('missed events come in chunks, without the chunks that the subscriber a
   const { lastIndex } = chunks[0]
   const countChunksAfter = async (index: number) => (await loader.load(index, 3000)).chunks.length
   t.strictSame([await countChunksAfter(lastIndex - 1), await countChunksAfter(lastIndex)], [2, 1])
+})
+
+tap.test('subscribers share the events of the products that were published, until another one is', async t => {
+  const published = [5, 3, 4, 5].map((index, offset) => ({ ...tux(index), name: `D${offset}` }))
+  const draftReads: number[] = []
+  const listChanges = async (_after: number, upTo: number) => {
+    draftReads.push(upTo)
+    return published
+  }
+  const drafts = { ...noDrafts, changedAtIndex: 5, listChanges }
+  const { loader } = setUpMissedEvents(1, drafts)
+  const read = async (after: number) => {
+    const { chunks } = await loader.load(after, 6)
+    return String(Buffer.concat(chunks.map(({ bytes }) => bytes))).match(/id: \d+|D\d/g) ?? []
+  }
+
+  t.strictSame(await Promise.all([2, 4, 5].map(read)), [['id: 2', 'D0', 'D3', 'D1', 'D2'], ['id: 4', 'D0', 'D3'], []])
+  t.strictSame(await read(3), ['id: 3', 'D0', 'D3', 'D2'])
+  t.strictSame(draftReads, [5])
+
+  published.push({ ...tux(6), name: 'D4' })
+  drafts.changedAtIndex = 6
+  t.strictSame(await read(5), ['id: 5', 'D4'])
 })
 
 tap.test('a page of order events ends at its limit or at the end of the log, and says where to go on', async t => {

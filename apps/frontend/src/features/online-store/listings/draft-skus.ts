@@ -42,7 +42,7 @@ export class DraftSkus implements Drafts {
 
   async listChanges(after: number, upTo: number): Promise<CatalogChange[]> {
     if (this.changedAtIndex <= after) return []
-    await this.#mirror.catchUp()
+    await this.#mirror.catchUp(upTo)
 
     const changes: CatalogChange[] = []
     for (const [name, index] of this.#changeIndexes) {
