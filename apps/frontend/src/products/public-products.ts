@@ -8,8 +8,8 @@ const productStart = Buffer.from('{"name":"')
 const listStart = Buffer.from('{"data":[')
 const listEnd = Buffer.from(']}')
 
-/** Filtering this many products takes about a millisecond. Orders and lookups get their turn in between. */
-const productsPerTurn = 1000
+/** Filtering this much of a list takes about a millisecond. Orders and lookups get their turn in between. */
+const bytesPerTurn = 64 * 1024
 
 /** Reads products for callers without a token. To them, a draft looks exactly like a product that doesn't exist. */
 export class PublicProducts {
@@ -80,22 +80,23 @@ export class PublicProducts {
   }
 }
 
-/** Works on the bytes, because a large shop's list may not fit in the heap once it's parsed. */
+/** Parses one piece at a time, because a large shop's whole list may not fit in the heap. */
 async function removeDrafts(list: Buffer, drafts: Drafts): Promise<Buffer> {
   const result = Buffer.allocUnsafe(list.length)
   let length = listStart.copy(result)
 
-  for (let start = list.indexOf(productStart), count = 1; start !== -1; count++) {
-    if (count % productsPerTurn === 0) await setImmediate()
-
-    const nextStart = list.indexOf(productStart, start + 1)
+  for (let start = list.indexOf(productStart); start !== -1; ) {
+    const nextStart = list.indexOf(productStart, start + bytesPerTurn)
     const end = nextStart === -1 ? list.length - listEnd.length : nextStart - 1
+    const products: Product[] = JSON.parse(`[${list.toString('utf8', start, end)}]`)
+    const kept = products.filter(({ name }) => !drafts.has(name))
 
-    if (!drafts.has(JSON.parse(list.toString('utf8', start, end)).name)) {
-      if (length > listStart.length) length += result.write(',', length)
-      length += list.copy(result, length, start, end)
-    }
+    if (kept.length > 0 && length > listStart.length) length += result.write(',', length)
+    if (kept.length === products.length) length += list.copy(result, length, start, end)
+    else length += result.write(JSON.stringify(kept).slice(1, -1), length)
+
     start = nextStart
+    if (start !== -1) await setImmediate()
   }
 
   length += listEnd.copy(result, length)

@@ -18,3 +18,14 @@ t.test('a long list loses its drafts once for all clients, and other requests ar
   t.ok(first === second)
   t.equal(first.toString(), JSON.stringify({ data: products.filter(({ name }) => !isDraft(name)) }))
 })
+
+t.test('a long list stays valid if thousands of products in a row are drafts, or none is', async t => {
+  const products = Array.from({ length: 20_000 }, (_, index) => ({ name: `LP-${index}`, title: '"Café"', price: 1 }))
+  const list = Buffer.from(JSON.stringify({ data: products }))
+  const cache = { lists: { getListJson: async () => list } } as unknown as ProductCache
+  const kept = [...products.slice(4000, 8000), ...products.slice(12_000, 16_000)]
+  const keptNames = new Set(kept.map(({ name }) => name))
+  const publicProducts = new PublicProducts(cache, { ...noDrafts, size: 12_000, has: name => !keptNames.has(name) })
+
+  t.ok((await publicProducts.getListJson()).equals(Buffer.from(JSON.stringify({ data: kept }))))
+})
