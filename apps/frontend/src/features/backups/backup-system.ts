@@ -8,7 +8,6 @@ import {
   BazaarError,
   type Clock,
   recordPaths,
-  sleep,
 } from '@bazaar/contract'
 import type { BackupTracker } from '../../cluster/backup-tracker.ts'
 import type { SharedState } from '../../records/shared-state.ts'
@@ -79,24 +78,19 @@ export class BackupSystem {
   }
 
   async run(signal: AbortSignal): Promise<void> {
+    const task = new BackgroundTask('remember --backup-to', this.#deps)
     await Promise.all([
-      this.#retryUntilDone('remember --backup-to', () => this.#deps.option.remember(), signal),
+      task.retry(() => this.#deps.option.remember(), optionRetryPauseMs, signal),
       this.#deps.shared.jobs.run(jobSignal => this.#runJobs(jobSignal), signal),
     ])
   }
 
   async #runJobs(signal: AbortSignal): Promise<void> {
+    const task = new BackgroundTask('test the remembered --backup-to', this.#deps)
     await Promise.all([
-      this.#retryUntilDone('test the remembered --backup-to', () => this.#checkRememberedOption(signal), signal),
+      task.retry(() => this.#checkRememberedOption(signal), optionRetryPauseMs, signal),
       this.#job.run(signal),
     ])
-  }
-
-  async #retryUntilDone(action: string, work: () => Promise<void>, signal: AbortSignal): Promise<void> {
-    const task = new BackgroundTask(action, this.#deps)
-    while (!signal.aborted && !(await task.attempt(work, signal))) {
-      await sleep(this.#deps.clock, optionRetryPauseMs, signal)
-    }
   }
 
   /**

@@ -111,8 +111,7 @@ export class AutomaticErasure {
 
 /** The seller still needs the buyer while a dispute is open or a refund is owed. */
 function isErasureDue(order: LoggedOrder, cutoff: number): boolean {
-  const isRefundOwed = isRefundDue(order)
-  if (!canEraseBuyer(order) || isPaymentActive(order) || isRefundOwed) return false
+  if (!canEraseBuyer(order) || isPaymentActive(order) || isRefundDue(order)) return false
 
   // An order that was canceled, or had nothing to ship, counts from its last change.
   return (order.shipped ?? order.updated) <= cutoff

@@ -1,5 +1,5 @@
 import { setMaxListeners } from 'node:events'
-import { type Alert, BazaarError, sleep } from '@bazaar/contract'
+import { type Alert, BazaarError } from '@bazaar/contract'
 import type { SharedState } from '../../../records/shared-state.ts'
 import { type BackgroundDeps, BackgroundTask } from '../../../tasks/background-task.ts'
 import { isConflict } from '../../../tasks/retry-on-conflict.ts'
@@ -143,8 +143,7 @@ export class StoreMigrations {
     this.#failure = { reason, since, isLasting: now - since >= stuckAfterMs }
   }
 
-  async #retry(action: string, work: () => Promise<void>, signal: AbortSignal): Promise<void> {
-    const task = new BackgroundTask(action, this.#deps)
-    while (!signal.aborted && !(await task.attempt(work, signal))) await sleep(this.#deps.clock, retryPauseMs, signal)
+  #retry(action: string, work: () => Promise<void>, signal: AbortSignal): Promise<void> {
+    return new BackgroundTask(action, this.#deps).retry(work, retryPauseMs, signal)
   }
 }
