@@ -113,7 +113,10 @@ export class ProductSeeder extends ProductImportJob {
   }
 }
 
-/** Builds the command that adds a product. `product` leaves an existing one alone, but has no optional fields. */
+/**
+ * Builds the command that adds a product. The type `product` is preferred, because it doesn't change a product that
+ * already exists. A product with optional fields needs `put`.
+ */
 function buildAddCommand({ name, price, quantity, ...optionalFields }: InitialProduct, key: string): Command {
   const type = Object.keys(optionalFields).length === 0 ? 'product' : 'put'
   return { type, key, name, price, quantity, ...optionalFields }

@@ -49,8 +49,8 @@ export class OrderAccessSync {
   }
 
   /**
-   * Whether another server could apply the wrong setting without the record. Only then may it be the shop's first
-   * record (see `RecordCache.isEmpty`).
+   * Whether to save the setting although the shop has no records yet (see `RecordCache.isEmpty`). That's needed only
+   * if another server could otherwise apply the wrong setting.
    */
   #needsFirstRecord(value: string, request: OrderAccessRequest | null): boolean {
     const { isEmpty, isMultiServer, location } = this.#records

@@ -1,4 +1,4 @@
-/** This is apart from `payment-state.ts`, which the pages import, because it needs Node.js. */
+/** This module needs Node.js, so it can't be part of `payment-state.ts`, which browsers load. */
 import { isDeepStrictEqual } from 'node:util'
 import type { OrderPayment } from '../api/order-payment.ts'
 

@@ -9,7 +9,8 @@ import { isPickup, isSaleIntact, type StatusOrder } from './order-status.ts'
 type LinkedOrder = Pick<OrderDetails, 'replaces' | 'key' | 'reference'> & { orderKey?: string }
 
 /**
- * An old replacement lacks `replaces`, and has only such a key and its reference. 15 digits are always a safe integer.
+ * The idempotency key of an old replacement, which lacks `replaces`. The key has the original's number, and the pattern
+ * allows 15 digits, because those are always a safe integer.
  */
 const replacementKeyPattern = /^page-replace-([1-9]\d{0,14})-./
 

@@ -80,8 +80,8 @@ export function limitRestocking(batch: Batch, previous: LoggedOrder, event: Orde
 }
 
 /**
- * How many of a replacement's old units of this SKU can still be restocked. Leaves out those that are back in
- * stock without a `back` change: an old log may have a return on their own order from while they were still away.
+ * How many of a replacement's old units of this SKU can still be restocked. In an old log, a return on the original
+ * order may have restocked some of them without a `back` change. Those units are left out.
  */
 function countOldUnitsLeft(items: TracedItem[], replacement: LoggedOrder, totals: number[], sku: string): number {
   const changed = replacement.replaces?.items.filter((old, index) => old.sku === sku && (totals[index] ?? 0) > old.back)

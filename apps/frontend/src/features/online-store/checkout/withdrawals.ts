@@ -17,7 +17,7 @@ export function addWithdrawal(order: StoreOrder, added: Withdrawal): OrderPaymen
   if (findCoveringWithdrawal(payment, added) !== undefined) return null
   if (added.isPartial) assertRoomForPartialWithdrawal(payment)
 
-  // The usual case needs no list.
+  // A first withdrawal from the whole order is saved as only `withdrawnAt`, without the list `withdrawals`.
   if (earlier.length === 0 && !added.isPartial) return { ...payment, withdrawnAt: added.at }
 
   // The new withdrawal gets its own deadline, unless the seller still owes the refund for an earlier one.

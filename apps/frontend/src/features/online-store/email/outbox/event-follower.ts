@@ -48,8 +48,8 @@ export class EventFollower {
     const { position, cancellationPosition } = outbox
     let savedIndex = position === null ? firstIndex : positions.toIndex(position)
 
-    // An old outbox has no cancellation position, or one that lags. The cancellations that it passed over
-    // aren't mailed.
+    // In an old outbox, `cancellationPosition` may be missing or behind `position`. Cancellations are then mailed only
+    // after `firstIndex`, so that customers get no email about an order that was canceled long ago.
     const isOwnPosition = position !== null && cancellationPosition !== null && cancellationPosition >= position
     const cancellationIndex = isOwnPosition ? positions.toIndex(cancellationPosition) : firstIndex
     const save = (edits: readonly OutboxEdit[], index: number) =>
