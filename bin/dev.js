@@ -2,14 +2,15 @@
  * Runs a throwaway shop with a sample store and the Stripe mock, until Ctrl-C. After an edit, esbuild rebuilds the
  * bundles that include the file, and their processes restart. Start it with `npm run dev`.
  *
- * Set `BAZAAR_PORT` to use another port. The shop has its own bundles, so tests can run beside it.
+ * `--port` or `BAZAAR_PORT` chooses another port. The shop has its own bundles, so tests can run beside it.
  */
 import { once } from 'node:events'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
+import { parseArgs } from 'node:util'
 import { ClusterError, getServiceName } from '@bazaar/cluster'
-import { terminationSignals } from '@bazaar/terminal'
+import { exitCodes, parseIntegerOption, terminationSignals } from '@bazaar/terminal'
 import { context } from 'esbuild'
 import { createLocalSignInLink } from '../packages/cli/src/sign-in/create-link.ts'
 import { afterBuild, buildPages } from '../tools/build/build-pages.js'
@@ -32,7 +33,8 @@ const { createPng } = await importTestHelper('support/images')
 const { createSampleStore } = await importTestHelper('support/screenshots/sample-store')
 
 /** This isn't the port of `bazaar up`, so both can run at once. */
-const port = Number(process.env.BAZAAR_PORT ?? 8090)
+const defaultPort = process.env.BAZAAR_PORT ?? '8090'
+const port = readPort()
 
 /** These bundles are apart from the ones that `bazaar up` and the tests run. */
 const buildDirectory = mkdtempSync(join(tmpdir(), 'bazaar-dev-'))
@@ -69,6 +71,16 @@ try {
 } finally {
   await Promise.allSettled(watchers.map(watcher => watcher.dispose()))
   rmSync(buildDirectory, { recursive: true })
+}
+
+function readPort() {
+  try {
+    const { values } = parseArgs({ args: process.argv.slice(3), options: { port: { type: 'string' } } })
+    return parseIntegerOption('port', values.port ?? defaultPort, 0, 65_535)
+  } catch (error) {
+    console.error(`bazaar: ${/** @type {Error} */ (error).message}\nUsage: npm run dev [-- --port PORT]`)
+    process.exit(exitCodes.usage)
+  }
 }
 
 /**

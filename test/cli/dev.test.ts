@@ -12,7 +12,7 @@ import { waitFor } from '../support/wait.ts'
 const clone = join(new TestShop(t).directory, 'clone')
 copyBuiltRepo(repoRoot, clone)
 
-const dev = spawn(join(clone, 'bin/bazaar'), ['dev'], { env: { ...process.env, BAZAAR_PORT: '0' } })
+const dev = spawn(join(clone, 'bin/bazaar'), ['dev', '--port', '0'], { env: { ...process.env, BAZAAR_PORT: 'none' } })
 t.teardown(() => dev.kill())
 
 let output = ''
