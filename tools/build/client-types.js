@@ -26,9 +26,8 @@ import { importSource } from './import-source.js'
 
 const packagesDirectory = join(import.meta.dirname, '../../packages')
 
-// `bin/prepare.js` imports this file, and has options of its own.
-const { out } = parseArgs({ options: { out: { type: 'string' } }, strict: false }).values
-const bundleDirectory = typeof out === 'string' ? out : join(packagesDirectory, 'client/bundle')
+const { out } = parseArgs({ options: { out: { type: 'string' } } }).values
+const bundleDirectory = out ?? join(packagesDirectory, 'client/bundle')
 const typesDirectory = join(bundleDirectory, 'types')
 
 /** A top-level declaration with its doc comment. It continues while lines are indented or close a bracket. */

@@ -18,15 +18,26 @@ export interface Providers {
   bucket: S3Server['settings']
 }
 
-async function startRegistry(archivePath: string): Promise<string> {
-  const manifest = JSON.parse(execFileSync('tar', ['-xzOf', archivePath, 'package/package.json'], { encoding: 'utf8' }))
+async function startRegistry(archivesDirectory: string): Promise<string> {
+  const packages = globSync('pnpm-*.tgz', { cwd: archivesDirectory }).map(file => {
+    const path = join(archivesDirectory, file)
+    const manifest = JSON.parse(execFileSync('tar', ['-xzOf', path, 'package/package.json'], { encoding: 'utf8' }))
+    return { file, path, manifest }
+  })
 
   const server = createServer(({ url, headers }, response) => {
-    const versions = { [manifest.version]: { ...manifest, dist: { tarball: `http://${headers.host}/pnpm.tgz` } } }
+    const name = decodeURIComponent(url.slice(1))
+    const archive = packages.find(({ file }) => file === name)
+    const versions = packages
+      .filter(({ manifest }) => manifest.name === name)
+      .map(({ file, manifest }) => [
+        manifest.version,
+        { ...manifest, dist: { tarball: `http://${headers.host}/${file}` } },
+      ])
 
-    if (url === '/pnpm.tgz') response.end(readFileSync(archivePath))
-    else if (url === '/pnpm') response.end(JSON.stringify({ name: 'pnpm', 'dist-tags': {}, versions }))
-    else response.writeHead(404).end()
+    if (archive !== undefined) response.end(readFileSync(archive.path))
+    else if (versions.length === 0) response.writeHead(404).end()
+    else response.end(JSON.stringify({ name, 'dist-tags': {}, versions: Object.fromEntries(versions) }))
   })
 
   await once(server.listen(0, '127.0.0.1'), 'listening')
@@ -36,11 +47,10 @@ async function startRegistry(archivePath: string): Promise<string> {
 execFileSync('ip', ['link', 'set', 'lo', 'up'])
 
 const [archivesDirectory = ''] = process.argv.slice(2)
-const [pnpmArchive = ''] = globSync('pnpm-*.tgz', { cwd: archivesDirectory })
 const [stripe, s3, registryUrl] = await Promise.all([
   StripeServer.start(),
   S3Server.start(),
-  startRegistry(join(archivesDirectory, pnpmArchive)),
+  startRegistry(archivesDirectory),
 ])
 
 process.stdin.resume().once('close', () => s3.stop().finally(() => process.exit()))

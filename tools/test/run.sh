@@ -1,0 +1,61 @@
+# shellcheck shell=sh disable=SC2046,SC2086 # The lists of files are meant to split, and the paths have no spaces.
+# `bazaar test` runs this to choose the files for tap. `.taprc` lists the quick tier.
+set -eu
+cd -- "$(dirname -- "$0")/../.."
+PATH=$PWD/node_modules/.bin:$PATH
+
+usage='Usage: bazaar test [--unit | --slow | --soak | TEXT...]
+
+Run the static checks and the quick tests, which need only Node.js.
+
+  TEXT    run the test files of both tiers that have any TEXT in their path
+  --unit  run only the static checks and the unit tests, which need no build
+  --slow  run the other tier: browsers, PostgreSQL, containers, and upgrades
+  --soak  run every test, and the randomized ones for hours instead of seconds'
+
+run_tap() {
+  exec tap --reporter=node --reporter-arg=tools/test/reporter.js "$@" </dev/null
+}
+
+# Tests spend part of their time waiting, so one more file than there are cores keeps the cores busy.
+jobs=--jobs=$(node -p 'os.availableParallelism() + 1')
+
+case $* in
+  '')
+    bin/bazaar install
+    [ ! -d infra/node_modules ] || run_tap "$jobs"
+    echo 'leaving out infra, which needs the AWS tools; to include it, run ./bin/bazaar install --aws'
+    run_tap "$jobs" $(tap list | grep -v '^infra/')
+    ;;
+  --unit)
+    run_tap "$jobs" test/repo/static-checks.test.ts \
+      $(find apps/*/test packages/*/test -name '*.test.ts' ! -path '*/integration/*')
+    ;;
+  --slow)
+    bin/bazaar install --aws
+    export TAP_RCFILE=tools/test/slow.taprc
+    run_tap "$jobs"
+    ;;
+  --soak)
+    bin/bazaar install --aws
+    export TAP_RCFILE=tools/test/soak.taprc BAZAAR_SOAK=1
+    run_tap
+    ;;
+  -h | --help) echo "$usage" ;;
+  -* | *' -'*) echo "$usage" >&2 && exit 2 ;;
+  *)
+    # Given a folder, tap would also run the helper modules in it.
+    all=$(find apps/*/test packages/*/test infra/test test -name '*.test.ts')
+    files=
+    for text in "$@"; do
+      files="$files $(echo "$all" | grep -F -- "${text#./}")" ||
+        { echo "bazaar: no test file has \"$text\" in its path" >&2 && exit 2; }
+    done
+
+    case $files in
+      *infra/* | *test/deploy/*) bin/bazaar install --aws ;;
+      *) bin/bazaar install ;;
+    esac
+    run_tap "$jobs" $files
+    ;;
+esac
