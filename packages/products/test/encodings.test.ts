@@ -64,6 +64,15 @@ t.test("an English list in windows-1252 isn't mistaken for another encoding beca
   }
 })
 
+t.test("a few accents in windows-1252 aren't mistaken for Cyrillic letters", async t => {
+  for (const titles of [
+    ['Déjà vu', 'Tote bag', 'Kiwi jam'],
+    ['Déjà vu', 'Größe', 'Zwiebel', 'Sticker'],
+  ]) {
+    t.strictSame((await read('windows-1252', titles)).titles, titles)
+  }
+})
+
 t.test('a file that would be garbled as windows-1252 is rejected', async t => {
   const toText = (titles: readonly string[]) => `Name;Price\r\n${titles.map(title => `${title};9\r\n`).join('')}`
   const english = repeat(['Ceramic mug', 'Cotton T-shirt', 'Wool socks'], 50)

@@ -27,6 +27,9 @@ const includeEncodings = [
  */
 const minLeadOverWestern = 1.5
 
+/** Cyrillic, Greek, Hebrew, and Arabic, in which no letter of a word is ASCII. */
+const nonLatinEncodings = ['windows-1251', 'windows-1253', 'windows-1255', 'windows-1256']
+
 /** Text in another encoding that the detector has taken for windows-1252. */
 const garbledPatterns = [
   // UTF-8 with one damaged character, in which "Käse" becomes "KÃ¤se".
@@ -60,5 +63,14 @@ function detectEncoding(bytes: Uint8Array): string {
   if (western !== undefined && confidence < minLeadOverWestern * western.confidence) return 'windows-1252'
 
   // The detector names no encoding for text that starts like a binary format. "BMW parts" starts like a bitmap.
-  return encoding === null || encoding === 'ascii' ? 'utf-8' : encoding.toLowerCase()
+  const name = encoding === null || encoding === 'ascii' ? 'utf-8' : encoding.toLowerCase()
+
+  // The detector can take a few accents for Cyrillic letters, so that "Déjà vu" becomes "Dйjа vu".
+  return nonLatinEncodings.includes(name) && !hasNonAsciiWord(bytes) ? 'windows-1252' : name
+}
+
+/** Whether three bytes in a row aren't ASCII. */
+function hasNonAsciiWord(bytes: Uint8Array): boolean {
+  const isNonAscii = (offset: number) => (bytes[offset] ?? 0) > 0x7f
+  return bytes.some((_, offset) => isNonAscii(offset) && isNonAscii(offset + 1) && isNonAscii(offset + 2))
 }
