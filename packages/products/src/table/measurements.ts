@@ -24,6 +24,8 @@ const unitWordPattern = new RegExp(
 /** Whether a heading has a unit anywhere, as `Quantity (ml)` and `Menge (g pro Glas)` do. */
 export function hasUnitOfMeasure(heading: string): boolean {
   const letters = heading.normalize('NFKD').replaceAll(/\p{M}/gu, '')
-  const words = letters.match(/\p{L}+/gu) ?? []
+
+  // The `l` in `l'unité` and the `g` in `e.g.` are parts of words, and not units.
+  const words = letters.match(/(?:\p{L}['’.])*\p{L}+/gu) ?? []
   return measurementPatterns.some(pattern => pattern.test(heading)) || words.some(word => unitWordPattern.test(word))
 }
