@@ -180,6 +180,14 @@ t.test('bodies come from a replica that is up to date, and only lost bodies are 
   await t.rejects(copy(createReplica([settings], null)), { reason: 'NO_QUORUM' })
 })
 
+t.test('a shop from before records can be backed up for its upgrade', async t => {
+  const records = { getUpdates: () => Promise.reject(new BazaarError('ROUTE_NOT_FOUND', 'no such route')) }
+  const replica = { records, status: async () => ({ appliedIndex: 5, leader: 'order-1' }) }
+
+  const copied = await copyBodies([replica as never], 2, { writeBody: async () => {} })
+  t.strictSame([copied.index, copied.records.list(), copied.lostPaths], [5, [], []])
+})
+
 t.test("secrets are backed up only with a long owner's token, and restored only with the same one", async t => {
   const ownerToken = 'x'.repeat(minBackupTokenLength)
   const secrets = { webhooks: [{ url: 'https://example.com/secret' } as never], store: { key: 'secret' } }
