@@ -1,7 +1,10 @@
+import { once } from 'node:events'
 import fs, { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
 import { syncBuiltinESMExports } from 'node:module'
 import { basename, dirname, join } from 'node:path'
 import { jsonChecksum } from '@bazaar/contract'
+import { socketPath } from '@bazaar/data-directory'
 import t, { type Test } from 'tap'
 import { createShopWithForeignReplica } from '../../../test/support/foreign-replica.ts'
 import { createTempDirectory } from '../../../test/support/temp-directory.ts'
@@ -214,6 +217,34 @@ t.test('an archive changes nothing while a replica stays out, and says what to d
   const args = ['--since', '2020-01-01', join(createTempDirectory(), 'archive'), '--data', data]
   await t.rejects(runCommand(archiveCommand, args), { message: /^can't archive while order-3 stays out, .* move / })
   t.strictSame(readdirSync(data), replicas)
+})
+
+t.test("an archive doesn't close a shop whose replica hangs", async t => {
+  const { shop } = await createShop()
+  addFile(shop, 'order-1/state.json', JSON.stringify({ replicas: 3, replicasCrc: jsonChecksum(3) }))
+  const workingDirectory = process.cwd()
+  t.teardown(() => process.chdir(workingDirectory))
+
+  const processes = [
+    { name: 'frontend-1', state: 'up', role: null, trouble: null },
+    { name: 'order-1', state: 'down', role: null, trouble: null },
+    { name: 'order-2', state: 'up', role: 'leader', trouble: null },
+  ]
+  const supervisor = createServer((_request, response) => {
+    response.writeHead(200, { 'content-type': 'application/json', connection: 'close' })
+    response.end(JSON.stringify({ data: shop.data, pid: process.pid, processes }))
+  })
+  await once(supervisor.listen(socketPath(shop.data, 'supervisor')), 'listening')
+  t.teardown(() => supervisor.close())
+
+  const args = ['--since', '2020-01-01', join(shop.root, 'archive'), '--data', shop.data]
+  for (const report of [
+    { role: 'follower', trouble: "its disk isn't responding" },
+    { role: null, trouble: null },
+  ]) {
+    processes[3] = { name: 'order-3', state: 'up', ...report }
+    await t.rejects(runCommand(archiveCommand, args), { message: /^can't archive while order-3 or its disk isn't / })
+  }
 })
 
 t.test('a switch that stops at any rename leaves the old shop, or a closed one that --finish completes', async t => {

@@ -3,12 +3,15 @@ import { dirname, join, resolve, sep } from 'node:path'
 import { writeBackup } from '@bazaar/backup'
 import {
   assertSwitchFinished,
+  connectCluster,
   formatShopCommand,
+  isHungReplica,
   listReplicaDirectories,
+  type ProcessStatus,
   replicaLogPath,
   withReplicasOnly,
 } from '@bazaar/cluster'
-import { getProcessNames, shellQuote } from '@bazaar/contract'
+import { getProcessNames, pollUntil, shellQuote } from '@bazaar/contract'
 import {
   bodiesDirectoryPath,
   chownToDirectoryOwner,
@@ -36,6 +39,9 @@ const backupName = 'all.copy'
 
 /** Images and other record bodies grow by this factor in a backup, which stores them in Base64. */
 const base64Growth = 4 / 3
+
+/** A busy replica may miss one request for its status, so it counts as hung only after this long. */
+const hungTimeoutMs = 2000
 
 export const archiveCommand = defineCommand({
   meta: {
@@ -72,6 +78,7 @@ export const archiveCommand = defineCommand({
       throw new CommandLineError(`the replicas in ${dataDirectory} have lost their logs or votes; ${advice}`)
     }
     await assertSharedHistory(dataDirectory, replicas)
+    await assertNoHungReplica(dataDirectory)
 
     const backUpAndCheck = async ({ isRunning, close }: Replacement) => {
       const prepareRequest = async () =>
@@ -112,6 +119,23 @@ async function assertSharedHistory(dataDirectory: string, replicas: number): Pro
     const conflict = await findHistoryConflict(dataDirectory, name, replicas)
     if (conflict !== null) throw new CommandLineError(`can't archive while ${name} ${conflict}`)
   }
+}
+
+/** A replica whose disk hangs wouldn't start for the final backup either. */
+async function assertNoHungReplica(dataDirectory: string): Promise<void> {
+  const cluster = connectCluster(dataDirectory)
+  let hung: ProcessStatus | undefined
+
+  await pollUntil(async () => {
+    // A stopped shop has no status.
+    const status = await cluster.status().catch(() => null)
+    hung = status?.processes.find(isHungReplica)
+    return hung === undefined
+  }, hungTimeoutMs)
+  if (hung === undefined) return
+
+  const advice = `check it with: ${formatShopCommand(dataDirectory, 'status')}`
+  throw new CommandLineError(`can't archive while ${hung.name} or its disk isn't responding; ${advice}`)
 }
 
 /** Creates the archive's directory for `work`, and removes it if that fails, so that the command can be repeated. */
