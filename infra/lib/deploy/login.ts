@@ -38,7 +38,7 @@ export async function createSignInLink(deployment: Deployment, prompt: typeof pr
     await aws.startInstance(instance.id)
   }
 
-  // If the file lacks `saved:region`, the old code's target may be the only record of their region.
+  // If the file lacks `saved:region`, the old code's target may be the only record of the saved options' region.
   // That holds only if the code was deployed, because `cdk synth` saves a code for whichever region it runs in.
   const oldCode = readSignInCode(stackName)
   const target = oldCode?.wasDeployed ? oldCode.target : undefined

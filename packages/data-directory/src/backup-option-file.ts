@@ -4,7 +4,7 @@ import { backupOptionOff } from '@bazaar/contract'
 import { readJsonFile, syncDirectory, writeFileAtomic } from './files.ts'
 import { localFilePath } from './local-files.ts'
 
-/** It has no access key, which stays in the environment. */
+/** A bucket's access key isn't saved. It stays in the environment. */
 export interface SavedBackupOption {
   readonly backupTo: string
   /** These are '' for a directory, and where the environment had none. */

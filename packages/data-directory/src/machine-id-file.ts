@@ -34,7 +34,7 @@ export async function readMachineId(path = '/etc/machine-id'): Promise<string> {
   return createHash('sha256').update(`bazaar ${id}`).digest('hex')
 }
 
-/** The server on which this shop last ran as the real one, or null if none is saved. A damaged file confirms none. */
+/** Returns the server on which this shop last ran as the real one, or null. A damaged file counts as unconfirmed. */
 export function readSavedMachineId(
   dataDirectory: string,
 ): Promise<SavedMachineId | typeof unconfirmedMachineId | null> {

@@ -97,7 +97,7 @@ export const restoreCommand = defineCommand({
 
     const source = await resolveRestoreSource(args.file)
 
-    // The lock's sockets keep a new directory from being removed until the process exits.
+    // After Ctrl-C, `undo` runs only at the exit. Until then, the lock's sockets keep a new directory from being empty.
     const removeInterruptHandler = onInterrupt(async () => void process.once('exit', () => directory.undo()))
 
     try {

@@ -17,7 +17,7 @@ export function restoreToDatabase(
   directory: RestoreDirectory,
   databaseUrl: string,
 ): Promise<RestoreSummary> {
-  // The files come before the commit, because a filled database would block the next try.
+  // The local files are written before the commit. If writing them fails, the database stays empty for another try.
   return fillDatabase(databaseUrl, async target =>
     restoreFilesForDatabase(await streamBackup(request, directory.path, target, ' to the database'), directory),
   )

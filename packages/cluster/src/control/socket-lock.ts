@@ -30,7 +30,7 @@ async function withSockets<Result>(
 ): Promise<Result> {
   const servers: Server[] = []
 
-  // After Ctrl-C, the process exits without ending `work`. Closing a server deletes its socket's file.
+  // After Ctrl-C, the process exits before the `finally` below. Closing the servers then deletes their sockets' files.
   const closeServers = () => {
     for (const server of servers) server.close()
   }

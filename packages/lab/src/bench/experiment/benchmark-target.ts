@@ -65,7 +65,7 @@ export async function openBenchmarkTarget(
 }
 
 async function findSamples(client: CheckoutClient, products: readonly Product[]): Promise<Product[]> {
-  // A shop of 1.12 names all twelve, whatever has become of them.
+  // A 1.12 shop lists all twelve samples, even those that the owner has edited, so `looksLikeSample` checks each.
   const names = await client.sampleNames()
   return products.filter(product => looksLikeSample(product) && (names?.includes(product.name) ?? true))
 }
