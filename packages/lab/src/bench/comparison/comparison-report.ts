@@ -25,7 +25,6 @@ export function buildComparisonReport(result: ComparisonResult): LabReport {
   const { mainWorkload, loads, seconds, machine, disturbance } = result
   const json = {
     ...result,
-    mainWorkload,
     loads: loads.map(load => ({ ...load, times: computeSpeedups(load) })),
   }
 
