@@ -58,7 +58,7 @@ t.test('a file that crashes, exits early, or has no tests fails', async t => {
 })
 
 t.test('a file that leaves a file or a process behind fails, and both are removed', async t => {
-  const { status, stdout, stderr } = runTests(
+  const { status, stdout } = runTests(
     'leaves',
     `import { spawn } from 'node:child_process'
     import { writeFileSync } from 'node:fs'
@@ -72,7 +72,7 @@ t.test('a file that leaves a file or a process behind fails, and both are remove
   const { pid, directory } = JSON.parse(readFileSync(join(project, 'leftovers.json'), 'utf8'))
 
   t.equal(status, 1)
-  t.match(stderr, `leaves.test.ts left behind forgotten, process ${pid}: sleep 600`)
+  t.strictSame(stdout.match(/(?<=leaves.test.ts left behind ).*/g), ['forgotten', `process ${pid}: sleep 600`])
   t.match(stdout, /\n1 passed, 1 failed\n$/)
   t.notOk(existsSync(directory))
   t.equal(spawnSync('cat', [`/proc/${pid}/cmdline`], { encoding: 'utf8' }).stdout, '')

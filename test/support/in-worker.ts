@@ -11,7 +11,8 @@ type Call<Module> = <Name extends keyof Module>(
  * tap tracks every promise in its own thread, which slows a simulation there by a third or more.
  */
 export function loadInWorker<Module>(url: string): Call<Module> {
-  const worker = new Worker(new URL(import.meta.url), { workerData: url })
+  // Without `execArgv`, the worker would load tap too, which posts messages of its own.
+  const worker = new Worker(new URL(import.meta.url), { workerData: url, execArgv: [] })
   worker.unref()
 
   return async (name, ...args) => {

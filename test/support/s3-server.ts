@@ -68,7 +68,7 @@ export class S3Server {
     const [program = '', ...rest] = [...commandPrefix, 'rclone', ...args, `--cache-dir=${this.#root}/.cache`]
     const child = spawn(program, rest, { env })
     this.#process = child
-    process.prependOnceListener('exit', () => child.kill('SIGKILL'))
+    process.once('exit', () => child.kill('SIGKILL'))
 
     let output = ''
     child.stderr.on('data', chunk => (output += chunk))

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 const directories: string[] = []
 
 // By now every teardown has run, so no shop or server still uses its directory.
-process.prependOnceListener('exit', () => {
+process.once('exit', () => {
   for (const directory of directories) rmSync(directory, { recursive: true, force: true, maxRetries: 5 })
 })
 

@@ -14,7 +14,7 @@ Run the static checks and the quick tests, which need only Node.js.
   --soak  run every test, and the randomized ones for hours instead of seconds'
 
 run_tap() {
-  exec tap --reporter=node --reporter-arg=tools/test/reporter.js "$@" </dev/null
+  TAP_CHECK_LEFTOVERS=1 tap --reporter=tap "$@" </dev/null | node tools/test/reporter.js
 }
 
 # Tests spend part of their time waiting, so one more file than there are cores keeps the cores busy.
@@ -23,9 +23,12 @@ jobs=--jobs=$(node -p 'os.availableParallelism() + 1')
 case $* in
   '')
     bin/bazaar install
-    [ ! -d infra/node_modules ] || run_tap "$jobs"
-    echo 'leaving out infra, which needs the AWS tools; to include it, run ./bin/bazaar install --aws'
-    run_tap "$jobs" $(tap list | grep -v '^infra/')
+    if [ -d infra/node_modules ]; then
+      run_tap "$jobs"
+    else
+      echo 'leaving out infra, which needs the AWS tools; to include it, run ./bin/bazaar install --aws'
+      run_tap "$jobs" $(tap list | grep -v '^infra/')
+    fi
     ;;
   --unit)
     run_tap "$jobs" test/repo/static-checks.test.ts \
