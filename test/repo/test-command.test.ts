@@ -8,7 +8,7 @@ import { repoRoot } from '../support/exec.ts'
 import { createTempDirectory } from '../support/temp-directory.ts'
 
 const project = createTempDirectory()
-for (const path of ['bin', 'test', 'apps/a/test', 'packages/a/test', 'infra/test', 'tools/test']) {
+for (const path of ['bin', 'test', 'apps/a/test/integration', 'packages/a/test', 'infra/test', 'tools/test']) {
   mkdirSync(join(project, path), { recursive: true })
 }
 for (const path of ['.taprc', 'tools/test/run.sh']) cpSync(join(repoRoot, path), join(project, path))
@@ -16,17 +16,19 @@ for (const path of ['node_modules', 'tools/test/preload.js', 'tools/test/reporte
   symlinkSync(join(repoRoot, path), join(project, path))
 }
 writeFileSync(join(project, 'package.json'), '{ "type": "module" }')
-writeFileSync(join(project, 'bin/bazaar'), '#!/bin/sh\n', { mode: 0o755 })
+writeFileSync(join(project, 'bin/bazaar'), '#!/bin/sh\necho "$*" >>launched\n', { mode: 0o755 })
 
-function runTests(name: string, source: string, variables = {}) {
-  writeFileSync(join(project, `test/${name}.test.ts`), `import t from 'tap'\n${source}`)
+function runFile(path: string, source: string, variables = {}) {
+  writeFileSync(join(project, path), `import t from 'tap'\n${source}`)
   const inherited = Object.entries(process.env).filter(([name]) => !/^(_?TAP|CI$)/.test(name))
   const env = { ...Object.fromEntries(inherited), ...variables }
-  return spawnSync('sh', ['tools/test/run.sh', name], { cwd: project, env, encoding: 'utf8' })
+  return spawnSync('sh', ['tools/test/run.sh', path], { cwd: project, env, encoding: 'utf8' })
 }
 
+const runTests = (name: string, source: string, variables = {}) => runFile(`test/${name}.test.ts`, source, variables)
+
 t.test('a file that passes prints only a dot', async t => {
-  const source = `t.test('one', async t => { t.ok(1); t.ok(2) }); t.test('two', async t => t.ok(1))`
+  const source = `t.test('one', async t => { t.ok(1); console.error('careful'); t.ok(2) }); t.test('two', async t => t.ok(1))`
   t.hasStrict(runTests('passes', source), { status: 0, stdout: '.\n\n2 passed, 0 failed\n', stderr: '' })
 })
 
@@ -57,6 +59,10 @@ t.test('a file that crashes, exits early, or has no tests fails', async t => {
   }
 })
 
+t.test('a failure shows the standard error', async t => {
+  t.match(runTests('imports', `import './missing.ts'`).stdout, /ERR_MODULE_NOT_FOUND/)
+})
+
 t.test('a file that leaves a file or a process behind fails, and both are removed', async t => {
   const { status, stdout } = runTests(
     'leaves',
@@ -85,4 +91,18 @@ t.test('a skipped test is listed, and fails in CI unless it is only for a soak',
   assertShape(t, runTests('skips', skip('needs bash')), { status: 0, stdout: /^skipped .* shell: needs bash$/m })
   assertShape(t, runTests('skips', skip('needs bash'), ci), { status: 1, stdout: /\n1 passed, 1 failed\n$/ })
   assertShape(t, runTests('skips', skip('soak only: takes hours'), ci), { status: 0 })
+})
+
+t.test('only the selected files that need a build or the AWS tools ask for them', async t => {
+  const launches = {
+    'apps/a/test/unit.test.ts': '',
+    'apps/a/test/integration/process.test.ts': 'install\n',
+    'infra/test/stack.test.ts': 'install --aws\n',
+  }
+
+  for (const [path, expected] of Object.entries(launches)) {
+    writeFileSync(join(project, 'launched'), '')
+    t.equal(runFile(path, `t.test('one', async t => t.ok(1))`).status, 0, path)
+    t.equal(readFileSync(join(project, 'launched'), 'utf8'), expected, path)
+  }
 })

@@ -1,8 +1,11 @@
 /**
  * Reads tap's output for `bazaar test`. It prints a dot for each file that passes, and ends with the skipped tests, the
  * failures, and the counts. A file also fails if it leaves something behind, has no tests, or skips one in CI.
+ *
+ * The argument is a file with the run's standard error.
  */
 import { once } from 'node:events'
+import { readFileSync } from 'node:fs'
 import { Parser } from 'tap-parser'
 import { removeLeftovers } from './leftovers.js'
 
@@ -52,6 +55,10 @@ if (counts.failed === 0 && (!parser.ok || checks.length === 0)) {
   failures.push("tap didn't finish the run")
   counts.failed = 1
 }
+
+// Passing tests provoke warnings on purpose, so those are worth showing only beside a failure.
+const stderr = readFileSync(process.argv[2] ?? '', 'utf8').trim()
+if (counts.failed > 0 && stderr !== '') failures.unshift(`standard error of all files:\n${stderr}`)
 
 console.log(['', ...skips, ...failures, `${counts.passed} passed, ${counts.failed} failed`].join('\n\n'))
 process.exitCode = counts.failed === 0 ? 0 : 1

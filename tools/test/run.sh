@@ -14,7 +14,9 @@ Run the static checks and the quick tests, which need only Node.js.
   --soak  run every test, and the randomized ones for hours instead of seconds'
 
 run_tap() {
-  TAP_CHECK_LEFTOVERS=1 tap --reporter=tap "$@" </dev/null | node tools/test/reporter.js
+  stderr=$(mktemp)
+  trap 'rm -f "$stderr"' EXIT
+  TAP_CHECK_LEFTOVERS=1 tap --reporter=tap "$@" </dev/null 2>"$stderr" | node tools/test/reporter.js "$stderr"
 }
 
 # Tests spend part of their time waiting, so one more file than there are cores keeps the cores busy.
@@ -51,14 +53,17 @@ case $* in
     all=$(find apps/*/test packages/*/test infra/test test -name '*.test.ts')
     files=
     for text in "$@"; do
+      text=${text#"$PWD"/}
       files="$files $(echo "$all" | grep -F -- "${text#./}")" ||
         { echo "bazaar: no test file has \"$text\" in its path" >&2 && exit 2; }
     done
 
-    case $files in
-      *infra/* | *test/deploy/*) bin/bazaar install --aws ;;
-      *) bin/bazaar install ;;
-    esac
+    # Unit tests run the source. Any other test may start a shop, which runs the bundles.
+    if echo $files | grep -Eq '(^| )(infra|test/deploy)/'; then
+      bin/bazaar install --aws
+    elif echo $files | grep -Eq '(^| )test/|/integration/'; then
+      bin/bazaar install
+    fi
     run_tap "$jobs" $files
     ;;
 esac
