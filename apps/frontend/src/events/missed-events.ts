@@ -39,7 +39,10 @@ export class MissedEventLoader {
   readonly #pendingFetches = new Map<number, Promise<MissedEvents>>()
   readonly #draftLoader = new CoalescedCall(() => this.#loadDraftChunks())
   #snapshot: MissedEvents | null = null
-  /** The events for all products that were published or became drafts. After a start, that may be every product. */
+  /**
+   * The events for all products that were published or became drafts. A frontend that has just started doesn't know
+   * which those are, so it includes every listed product. A state in here may be old, but newer events follow it.
+   */
   #draftEvents: Omit<MissedEvents, 'index'> | null = null
 
   constructor(deps: MissedEventLoaderDeps) {
@@ -54,7 +57,7 @@ export class MissedEventLoader {
     // A client that starts from the beginning gets every public product, and must not learn a draft's name.
     if (after === 0 || getDrafts().changedAtIndex <= after) return missed
 
-    // The shared events have no IDs. The client keeps its last one, so it misses nothing if it's disconnected here.
+    // The shared events have no IDs, so this repeats the client's own. If it's disconnected, it resumes from there.
     const lastId = { bytes: Buffer.from(`id: ${positions.toPosition(after)}\n\n`), lastIndex: after }
     const draftChunks = (await this.#draftLoader.run()).filter(({ lastIndex }) => lastIndex > after)
     return { ...missed, chunks: [lastId, ...draftChunks, ...missed.chunks] }
@@ -125,7 +128,7 @@ async function formatChunks(
     text = ''
 
     // Let other requests run in between.
-    await new Promise(setImmediate)
+    if (!isLast) await new Promise(setImmediate)
   }
 
   return chunks

@@ -435,6 +435,14 @@ tap.test('subscribers share the events of the products that were published, unti
   t.strictSame(await read(5), ['id: 5', 'D4'])
 })
 
+tap.test("a subscriber doesn't wait a turn of the event loop for each listing that was saved", async t => {
+  const published = Array.from({ length: 50 }, (_, offset) => ({ ...tux(offset + 1), name: `D${offset}` }))
+  const { loader } = setUpMissedEvents(1, { ...noDrafts, changedAtIndex: 50, listChanges: async () => published })
+
+  const nextTurn = new Promise(setImmediate).then(() => 'waited')
+  t.equal(await Promise.race([loader.load(49, 50).then(() => 'loaded'), nextTurn]), 'loaded')
+})
+
 tap.test('a page of order events ends at its limit or at the end of the log, and says where to go on', async t => {
   const positions = { toPosition: (index: number) => 100 + index }
   const toChange = (index: number) => ({
