@@ -71,6 +71,9 @@ t.test("a few accents in windows-1252 aren't mistaken for Cyrillic letters", asy
   ]) {
     t.strictSame((await read('windows-1252', titles)).titles, titles)
   }
+
+  const withPunctuation = await read('windows-1252', ['Déjà vu', 'Tote bag', 'Kiwi jam', 'Mug\u00a0–\u00a0blue'])
+  t.equal(withPunctuation.titles[0], 'Déjà vu', "three marks in a row aren't a word")
 })
 
 t.test('a file that would be garbled as windows-1252 is rejected', async t => {

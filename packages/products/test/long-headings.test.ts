@@ -203,7 +203,9 @@ t.test("a heading with a unit is a pack's size, unless it's chosen as the stock"
     t.equal((await read(`Name;Price;${heading}\nOil;9;250`, { overrides })).products[0].quantity, 250)
   }
 
-  await t.rejects(read('SKU;Quantity (ml)\nOIL;250', { allowStockCount: true }), /no quantity column/)
+  for (const heading of ['Quantity (ml)', 'Quantity (k.g.)', 'Menge (g.pro Glas)']) {
+    await t.rejects(read(`SKU;${heading}\nOIL;250`, { allowStockCount: true }), /no quantity column/, heading)
+  }
   for (const heading of split(`Quantity (pcs)|Menge (Stück)|Stock (in store)|In stock|Quantité (à l'unité)
     |Stock (l’entrepôt)|Quantity (e.g. 5)|Stock (9 a.m.)`)) {
     t.equal((await read(`Name;Price;${heading}\nPin;2;40`)).products[0].quantity, 40, heading)

@@ -25,7 +25,7 @@ const unitWordPattern = new RegExp(
 export function hasUnitOfMeasure(heading: string): boolean {
   const letters = heading.normalize('NFKD').replaceAll(/\p{M}/gu, '')
 
-  // The `l` in `l'unité` and the `g` in `e.g.` are parts of words, and not units.
-  const words = letters.match(/(?:\p{L}['’.])*\p{L}+/gu) ?? []
+  // The `l` in `l'unité`, the `g` in `e.g.`, and the `m` in `a.m.` are parts of words, and not units.
+  const words = letters.match(/(?:\p{L}['’]|\be\.|\b[ap]\.(?=m\b))?\p{L}+/gu) ?? []
   return measurementPatterns.some(pattern => pattern.test(heading)) || words.some(word => unitWordPattern.test(word))
 }
