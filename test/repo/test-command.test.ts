@@ -28,7 +28,8 @@ function runFile(path: string, source: string, variables = {}) {
 const runTests = (name: string, source: string, variables = {}) => runFile(`test/${name}.test.ts`, source, variables)
 
 t.test('a file that passes prints only a dot', async t => {
-  const source = `t.test('one', async t => { t.ok(1); console.error('careful'); t.ok(2) }); t.test('two', async t => t.ok(1))`
+  const source = `t.test('one', async t => { t.ok(1); console.error('careful'); t.ok(2) })
+    t.test('two', async t => t.ok(1))`
   t.hasStrict(runTests('passes', source), { status: 0, stdout: '.\n\n2 passed, 0 failed\n', stderr: '' })
 })
 
@@ -70,8 +71,9 @@ t.test('a file that leaves a file or a process behind fails, and both are remove
     import { writeFileSync } from 'node:fs'
     t.test('untidy', async t => {
       writeFileSync(process.env.TMPDIR + '/forgotten', '')
-      const { pid } = spawn('sleep', ['600'], { stdio: 'ignore', detached: true }).on('spawn', function () { this.unref() })
-      writeFileSync('leftovers.json', JSON.stringify({ pid, directory: process.env.TMPDIR }))
+      const child = spawn('sleep', ['600'], { stdio: 'ignore', detached: true })
+      child.unref()
+      writeFileSync('leftovers.json', JSON.stringify({ pid: child.pid, directory: process.env.TMPDIR }))
       t.ok(1)
     })`,
   )

@@ -16,6 +16,7 @@ Run the static checks and the quick tests, which need only Node.js.
 run_tap() {
   stderr=$(mktemp)
   trap 'rm -f "$stderr"' EXIT
+  # shellcheck disable=SC2094 # The reporter reads the file only after tap has ended.
   TAP_CHECK_LEFTOVERS=1 tap --reporter=tap "$@" </dev/null 2>"$stderr" | node tools/test/reporter.js "$stderr"
 }
 

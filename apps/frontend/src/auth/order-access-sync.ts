@@ -49,8 +49,8 @@ export class OrderAccessSync {
   }
 
   /**
-   * Whether to save the setting although the shop has no records yet (see `RecordCache.isEmpty`). That's needed only
-   * if another server could otherwise apply the wrong setting.
+   * A shop without records (see `RecordCache.isEmpty`) saves the setting only if this returns true. It does so if
+   * another server could otherwise apply the wrong setting.
    */
   #needsFirstRecord(value: string, request: OrderAccessRequest | null): boolean {
     const { isEmpty, isMultiServer, location } = this.#records

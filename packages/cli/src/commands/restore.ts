@@ -97,7 +97,7 @@ export const restoreCommand = defineCommand({
 
     const source = await resolveRestoreSource(args.file)
 
-    // After Ctrl-C, `undo` runs only at the exit. Until then, the lock's sockets keep a new directory from being empty.
+    // After Ctrl-C, `undo` waits for the exit. It can't remove a new directory while the lock's sockets are in it.
     const removeInterruptHandler = onInterrupt(async () => void process.once('exit', () => directory.undo()))
 
     try {

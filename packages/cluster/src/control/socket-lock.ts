@@ -30,7 +30,7 @@ async function withSockets<Result>(
 ): Promise<Result> {
   const servers: Server[] = []
 
-  // After Ctrl-C, the process exits before the `finally` below. Closing the servers then deletes their sockets' files.
+  // After Ctrl-C, the `finally` below never runs, so this closes the servers at the exit, which deletes their files.
   const closeServers = () => {
     for (const server of servers) server.close()
   }
