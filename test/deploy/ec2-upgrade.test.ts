@@ -50,6 +50,12 @@ t.test('upgrading an EC2 instance from an older release', { skip }, async t => {
     return JSON.parse(await instance.execInNetwork(...curl, ...args, `http://127.0.0.1${path}`)).data
   }
 
+  /** Leaves out the member that only some of the releases have. */
+  const readOrder = async (number: number) => {
+    const { refundDue, ...order } = await request(`/orders/${number}`)
+    return order
+  }
+
   const placedOrders: { number: number }[] = []
   const isLogFormatUnlocked = async () => !(await instance.exec('ls', '/var/lib/bazaar')).includes('keep-format')
 
@@ -60,10 +66,10 @@ t.test('upgrading an EC2 instance from an older release', { skip }, async t => {
     t.match(await instance.exec('systemctl', 'show', '--property=ExecStart', 'bazaar-order-1'), `/builds/${commit}/`)
     await waitFor('the log format is unlocked', isLogFormatUnlocked)
 
-    for (const order of placedOrders) t.strictSame(await request(`/orders/${order.number}`), order)
+    for (const order of placedOrders) t.strictSame(await readOrder(order.number), order)
     const { number } = await request('/orders', '-d', JSON.stringify({ name: 'Whale', quantity: 2 }))
     t.equal(number, placedOrders.length + 1)
-    placedOrders.push(await request(`/orders/${number}`))
+    placedOrders.push(await readOrder(number))
   }
 
   const step = (title: string, scenario: (t: Test) => Promise<void>) =>
@@ -102,7 +108,7 @@ t.test('upgrading an EC2 instance from an older release', { skip }, async t => {
     })
     for (let ordersAfterKill = 0; ordersAfterKill < 30; ordersAfterKill += output === '' ? 0 : 1) {
       const { number } = await request('/orders', '-d', '{"name":"Tux","quantity":1}')
-      placedOrders.push(await request(`/orders/${number}`))
+      placedOrders.push(await readOrder(number))
     }
     t.match(output, /^order-\d killed\n$/)
   })
