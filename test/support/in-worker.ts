@@ -11,7 +11,7 @@ type Call<Module> = <Name extends keyof Module>(
  * tap tracks every promise in its own thread, which slows a simulation there by a third or more.
  */
 export function loadInWorker<Module>(url: string): Call<Module> {
-  // Without `execArgv`, the worker would load tap too, which posts messages of its own.
+  // Without `execArgv`, the worker would inherit tap's loaders.
   const worker = new Worker(new URL(import.meta.url), { workerData: url, execArgv: [] })
   worker.unref()
 
