@@ -17,7 +17,7 @@ const stopAdvice = /sudo systemctl stop bazaar\.target 'bazaar-\*'/
 const connectionRefused = 7
 
 /** These start their own shops, or work on a clone. */
-const commandsWithoutShop = ['bench', 'chaos', 'install', 'test']
+const commandsWithoutShop = ['bench', 'chaos', 'install']
 
 /** What each command does beside the running shop, in this order. */
 const expectations: [commandLine: string, status: number, output: RegExp][] = [

@@ -29,7 +29,7 @@ for (const [name, install] of Object.entries(installCommands)) {
     writeFileSync(join(project, 'pnpm-workspace.yaml'), entry.replace('git+https://…#COMMIT', `${url}#${commit}`))
     await runInProject(install)
 
-    t.equal(await runInProject(`node -p "typeof require('@bazaar/shop/client').FrontendClient"`), 'function\n')
+    t.equal(await runInProject(`node -p "typeof require('@bazaar/shop/client').BazaarClient"`), 'function\n')
     t.match(await runInProject('npx --no -- bazaar --version'), /^\d+\.\d+\.\d+\n$/)
   })
 }

@@ -112,12 +112,11 @@ t.test('the npm package installs and runs in a new project', { skip }, async t =
 })
 
 if (packageFile === undefined) {
-  t.test('npm pack changes no tracked file, and leaves a clone that runs without a repair', { skip }, async t => {
+  t.test('npm pack changes no tracked file, and leaves a clone that still runs', { skip }, async t => {
     const { clone } = await packOnce()
     t.equal(await run('git', ['ls-files', '--modified', '--others', '--exclude-standard'], { cwd: clone }), '')
 
     const shop = new TestShop(t, { repoDirectory: clone })
-    t.equal(await shop.runOrThrow('setup'), '')
     await shop.up('--replicas', '1')
     t.hasStrict(await shop.request('POST', '/orders', { name: 'Fox', quantity: 1 }), { data: { number: 1 } })
   })

@@ -18,6 +18,7 @@ const excludedCommands: [pattern: RegExp, reason: string][] = [
   [/^(NAME|RENAMED)=|PGHOST=/, 'test/cluster/postgres-move.test.ts runs them on its own databases'],
   [/\/token-change/, 'they need servers on a database, which test/cluster/postgres-admin.test.ts has'],
   [/hooks \w+ https:/, 'the URL is on another host; test/api/webhooks.test.ts has its own receiver'],
+  [/hooks resume$/, 'it needs a paused shop, which test/api/webhooks.test.ts has'],
   [/login --url https:/, 'the URL is on another host; test/cli/operations.test.ts signs in to its own shop by URL'],
   [/--machines /, 'it needs other hosts; test/cluster/three-nodes.test.ts has three'],
   [/\bBACKUP\b/, 'test/cluster/postgres-move.test.ts runs them with a database of its own'],
