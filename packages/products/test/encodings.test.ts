@@ -76,6 +76,11 @@ t.test("a few accents in windows-1252 aren't mistaken for Cyrillic letters", asy
   t.equal(withPunctuation.titles[0], 'Déjà vu', "three marks in a row aren't a word")
 })
 
+t.test('a short list of short words in another alphabet is still read in its own encoding', async t => {
+  const lists = { 'windows-1251': ['Олія', 'Сіль', 'Хліб'], 'windows-1256': ['کره', 'نمک', 'شکر'] }
+  for (const [encoding, titles] of Object.entries(lists)) t.strictSame((await read(encoding, titles)).titles, titles)
+})
+
 t.test('a file that would be garbled as windows-1252 is rejected', async t => {
   const toText = (titles: readonly string[]) => `Name;Price\r\n${titles.map(title => `${title};9\r\n`).join('')}`
   const english = repeat(['Ceramic mug', 'Cotton T-shirt', 'Wool socks'], 50)

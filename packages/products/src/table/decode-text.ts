@@ -69,8 +69,8 @@ function detectEncoding(bytes: Uint8Array): string {
   return nonLatinEncodings.includes(name) && !hasNonAsciiWord(bytes) ? 'windows-1252' : name
 }
 
-/** Whether three letters in a row aren't ASCII. Western words have at most two, and punctuation is below 0xc0. */
+/** Whether three bytes in a row are neither ASCII nor a no-break space, which is rare in Western text. */
 function hasNonAsciiWord(bytes: Uint8Array): boolean {
-  const isLetter = (offset: number) => (bytes[offset] ?? 0) >= 0xc0
-  return bytes.some((_, offset) => isLetter(offset) && isLetter(offset + 1) && isLetter(offset + 2))
+  const isNonAscii = (offset: number) => (bytes[offset] ?? 0) > 0x7f && bytes[offset] !== 0xa0
+  return bytes.some((_, offset) => isNonAscii(offset) && isNonAscii(offset + 1) && isNonAscii(offset + 2))
 }
