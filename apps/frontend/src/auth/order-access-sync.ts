@@ -49,8 +49,8 @@ export class OrderAccessSync {
   }
 
   /**
-   * A shop without records (see `RecordCache.isEmpty`) saves the setting only if this returns true. It does so if
-   * another server could otherwise apply the wrong setting.
+   * Whether to save a setting that has no record yet. A shop without any records (see `RecordCache.isEmpty`) saves it
+   * only if another server could otherwise apply the wrong one.
    */
   #needsFirstRecord(value: string, request: OrderAccessRequest | null): boolean {
     const { isEmpty, isMultiServer, location } = this.#records

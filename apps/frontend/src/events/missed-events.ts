@@ -41,7 +41,8 @@ export class MissedEventLoader {
   #snapshot: MissedEvents | null = null
   /**
    * The events for all products that were published or became drafts. A frontend that has just started doesn't know
-   * which those are, so it includes every listed product. A state in here may be old, but newer events follow it.
+   * which those are, so it includes every listed product. A product's state here may be stale, but the client gets its
+   * newer events afterward.
    */
   #draftEvents: Omit<MissedEvents, 'index'> | null = null
 
@@ -57,7 +58,7 @@ export class MissedEventLoader {
     // A client that starts from the beginning gets every public product, and must not learn a draft's name.
     if (after === 0 || getDrafts().changedAtIndex <= after) return missed
 
-    // The shared events have no IDs, so this repeats the client's own. If it's disconnected, it resumes from there.
+    // The shared events have no IDs, so repeat the client's last ID. A client that is disconnected resumes from there.
     const lastId = { bytes: Buffer.from(`id: ${positions.toPosition(after)}\n\n`), lastIndex: after }
     const draftChunks = (await this.#draftLoader.run()).filter(({ lastIndex }) => lastIndex > after)
     return { ...missed, chunks: [lastId, ...draftChunks, ...missed.chunks] }

@@ -97,7 +97,7 @@ export const restoreCommand = defineCommand({
 
     const source = await resolveRestoreSource(args.file)
 
-    // After Ctrl-C, `undo` waits for the exit. It can't remove a new directory while the lock's sockets are in it.
+    // After Ctrl-C, put off `undo` until the exit, when the lock's sockets no longer keep a new directory in use.
     const removeInterruptHandler = onInterrupt(async () => void process.once('exit', () => directory.undo()))
 
     try {
