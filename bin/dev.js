@@ -74,11 +74,18 @@ try {
 }
 
 function readPort() {
+  const usage = 'Usage: npm run dev [-- --port PORT]'
+  const args = process.argv.slice(3)
+  if (args.includes('--help') || args.includes('-h')) {
+    console.log(usage)
+    process.exit(exitCodes.ok)
+  }
+
   try {
-    const { values } = parseArgs({ args: process.argv.slice(3), options: { port: { type: 'string' } } })
+    const { values } = parseArgs({ args, options: { port: { type: 'string' } } })
     return parseIntegerOption('port', values.port ?? defaultPort, 0, 65_535)
   } catch (error) {
-    console.error(`bazaar: ${/** @type {Error} */ (error).message}\nUsage: npm run dev [-- --port PORT]`)
+    console.error(`bazaar: ${/** @type {Error} */ (error).message}\n${usage}`)
     process.exit(exitCodes.usage)
   }
 }

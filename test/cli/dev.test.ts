@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { connectCluster } from '@bazaar/cluster'
 import t from 'tap'
 import { startTimeoutMs } from '../../packages/cluster/src/control/control.ts'
-import { repoRoot } from '../support/exec.ts'
+import { repoRoot, run } from '../support/exec.ts'
 import { copyBuiltRepo, TestShop } from '../support/test-shop.ts'
 import { waitFor } from '../support/wait.ts'
 
@@ -36,6 +36,10 @@ const fetchText = async (path: string) => (await fetch(url + path)).text()
 t.test('dev serves a sample store, and its link signs in', async t => {
   t.match(await fetchText('/'), 'Night Trains LP')
   t.equal((await fetch(`${url}/sessions`, { method: 'POST', body: JSON.stringify({ code }) })).status, 200)
+})
+
+t.test('--help prints the usage, and starts nothing', async t => {
+  t.equal(await run(join(clone, 'bin/bazaar'), ['dev', '--help']), 'Usage: npm run dev [-- --port PORT]\n')
 })
 
 t.test('the command that dev prints places an order', async t => {
