@@ -20,27 +20,30 @@ run_tap() {
   TAP_CHECK_LEFTOVERS=1 tap --reporter=tap "$@" </dev/null 2>"$stderr" | node tools/test/reporter.js "$stderr"
 }
 
-# Tests spend part of their time waiting, so one more file than there are cores keeps the cores busy.
-jobs=--jobs=$(node -p 'os.availableParallelism() + 1')
+# Tests spend part of their time waiting, so it takes more files than cores to keep the cores busy. Slow tests start
+# many processes each, so fewer of them run at once. TEXT may match slow tests too.
+cores=$(node -p 'String(os.availableParallelism())')
+quick_jobs=--jobs=$((cores + 2))
+slow_jobs=--jobs=$((cores + 1))
 
 case $* in
   '')
     bin/bazaar install
     if [ -d infra/node_modules ]; then
-      run_tap "$jobs"
+      run_tap "$quick_jobs"
     else
       echo 'leaving out infra, which needs the AWS tools; to include it, run ./bin/bazaar install --aws'
-      run_tap "$jobs" $(tap list | grep -v '^infra/')
+      run_tap "$quick_jobs" $(tap list | grep -v '^infra/')
     fi
     ;;
   --unit)
-    run_tap "$jobs" test/repo/static-checks.test.ts \
+    run_tap "$quick_jobs" test/repo/static-checks.test.ts \
       $(find apps/*/test packages/*/test -name '*.test.ts' ! -path '*/integration/*')
     ;;
   --slow)
     bin/bazaar install --aws
     export TAP_RCFILE=tools/test/slow.taprc
-    run_tap "$jobs"
+    run_tap "$slow_jobs"
     ;;
   --soak)
     bin/bazaar install --aws
@@ -65,6 +68,6 @@ case $* in
     elif echo $files | grep -Eq '(^| )test/|/integration/'; then
       bin/bazaar install
     fi
-    run_tap "$jobs" $files
+    run_tap "$slow_jobs" $files
     ;;
 esac
