@@ -10,6 +10,9 @@ interface UserClone {
   shell: (command: string) => Promise<string>
 }
 
+/** If a command hangs, its test fails with the command's output, long before the file times out. */
+const commandTimeoutMs = 15 * 60_000
+
 /** Copies this checkout into a new repository with nothing installed. Its files are staged, but not committed. */
 export async function createUserClone(): Promise<UserClone> {
   const clone = createTempDirectory()
@@ -26,7 +29,8 @@ export async function createUserClone(): Promise<UserClone> {
     npm_config_audit: 'false',
     npm_config_update_notifier: 'false',
   }
-  const shell = (command: string) => run('sh', ['-c', `(${command}) </dev/null 2>&1`], { cwd: clone, env })
+  const options = { cwd: clone, env, timeout: commandTimeoutMs }
+  const shell = (command: string) => run('sh', ['-c', `(${command}) </dev/null 2>&1`], options)
 
   // Unlike `git clone`, this includes the changes that aren't committed yet.
   const files = await run('git', ['ls-files', '-z', '--cached', '--others', '--exclude-standard'], { cwd: repoRoot })
