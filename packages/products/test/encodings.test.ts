@@ -72,8 +72,10 @@ t.test("a few accents in windows-1252 aren't mistaken for Cyrillic letters", asy
     t.strictSame((await read('windows-1252', titles)).titles, titles)
   }
 
-  const withPunctuation = await read('windows-1252', ['Déjà vu', 'Tote bag', 'Kiwi jam', 'Mug\u00a0–\u00a0blue'])
-  t.equal(withPunctuation.titles[0], 'Déjà vu', "three marks in a row aren't a word")
+  for (const marks of ['Mug\u00a0–\u00a0blue', 'Board 8½”×11”', '“Café”®', 'Mug «Bébé…»', 'Spicy °°°', 'Kit ½–¾ in']) {
+    const { titles } = await read('windows-1252', ['Déjà vu', 'Tote bag', 'Kiwi jam', marks])
+    t.equal(titles[0], 'Déjà vu', marks)
+  }
 })
 
 t.test('a short list of short words in another alphabet is still read in its own encoding', async t => {

@@ -30,6 +30,9 @@ const minLeadOverWestern = 1.5
 /** Cyrillic, Greek, Hebrew, and Arabic, in which no letter of a word is ASCII. */
 const nonLatinEncodings = ['windows-1251', 'windows-1253', 'windows-1255', 'windows-1256']
 
+/** Three letters of those alphabets in a row. Western text rarely has that many accented letters together. */
+const nonLatinWordPattern = /[\p{sc=Cyrillic}\p{sc=Greek}\p{sc=Hebrew}\p{sc=Arabic}]{3}/u
+
 /** Text in another encoding that the detector has taken for windows-1252. */
 const garbledPatterns = [
   // UTF-8 with one damaged character, in which "Käse" becomes "KÃ¤se".
@@ -66,11 +69,6 @@ function detectEncoding(bytes: Uint8Array): string {
   const name = encoding === null || encoding === 'ascii' ? 'utf-8' : encoding.toLowerCase()
 
   // The detector can take a few accents for Cyrillic letters, so that "Déjà vu" becomes "Dйjа vu".
-  return nonLatinEncodings.includes(name) && !hasNonAsciiWord(bytes) ? 'windows-1252' : name
-}
-
-/** Whether three bytes in a row are neither ASCII nor a no-break space, which is rare in Western text. */
-function hasNonAsciiWord(bytes: Uint8Array): boolean {
-  const isNonAscii = (offset: number) => (bytes[offset] ?? 0) > 0x7f && bytes[offset] !== 0xa0
-  return bytes.some((_, offset) => isNonAscii(offset) && isNonAscii(offset + 1) && isNonAscii(offset + 2))
+  const isMistaken = nonLatinEncodings.includes(name) && !nonLatinWordPattern.test(iconv.decode(bytes, name))
+  return isMistaken ? 'windows-1252' : name
 }
