@@ -207,7 +207,7 @@ t.test("a heading with a unit is a pack's size, unless it's chosen as the stock"
     await t.rejects(read(`SKU;${heading}\nOIL;250`, { allowStockCount: true }), /no quantity column/, heading)
   }
   for (const heading of split(`Quantity (pcs)|Menge (Stück)|Stock (in store)|In stock|Quantité (à l'unité)
-    |Stock (l’entrepôt)|Quantity (e.g. 5)|Stock (9 a.m.)|Stock (9A.M.)|Qty (U.O.M.)`)) {
+    |Stock (l’entrepôt)|Quantity (e.g. 5)|Stock (9 a.m.)|Stock (9A.M.)|Qty (U.O.M.)|Qty (U/M)`)) {
     t.equal((await read(`Name;Price;${heading}\nPin;2;40`)).products[0].quantity, 40, heading)
   }
 })

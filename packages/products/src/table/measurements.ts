@@ -25,7 +25,7 @@ const unitWordPattern = new RegExp(
 export function hasUnitOfMeasure(heading: string): boolean {
   const letters = heading.normalize('NFKD').replaceAll(/\p{M}/gu, '')
 
-  // The `l` in `l'unité`, the `g` in `e.g.`, and the `m` in `a.m.` or `u.o.m.` aren't units.
-  const words = letters.match(/(?:\p{L}['’]|e\.(?=g\b)|(?:a|p|u|u\.o)\.(?=m\b))?\p{L}+/giu) ?? []
+  // The `l` in `l'unité`, the `g` in `e.g.`, and the `m` in `a.m.`, `u.o.m.`, or `U/M` aren't units.
+  const words = letters.match(/(?:\p{L}['’]|e\.(?=g\b)|(?:[apu]\.|u\.o\.|u\/)(?=m\b))?\p{L}+/giu) ?? []
   return measurementPatterns.some(pattern => pattern.test(heading)) || words.some(word => unitWordPattern.test(word))
 }
