@@ -97,7 +97,7 @@ export const restoreCommand = defineCommand({
 
     const source = await resolveRestoreSource(args.file)
 
-    // After Ctrl-C, put off `undo` until the exit, when the lock's sockets no longer keep a new directory in use.
+    // After Ctrl-C, delay `undo` until the exit. Before then, the lock's sockets prevent removing a new directory.
     const removeInterruptHandler = onInterrupt(async () => void process.once('exit', () => directory.undo()))
 
     try {
