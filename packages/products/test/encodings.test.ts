@@ -72,15 +72,27 @@ t.test("a few accents in windows-1252 aren't mistaken for Cyrillic letters", asy
     t.strictSame((await read('windows-1252', titles)).titles, titles)
   }
 
-  for (const marks of ['Mug\u00a0–\u00a0blue', 'Board 8½”×11”', '“Café”®', 'Mug «Bébé…»', 'Spicy °°°', 'Kit ½–¾ in']) {
+  for (const marks of [
+    'Mug\u00a0–\u00a0blue',
+    'Board 8½”×11”',
+    '“Café”®',
+    'Mug «Bébé…»',
+    'Spicy °°°',
+    'Screw ¼×¾ in',
+  ]) {
     const { titles } = await read('windows-1252', ['Déjà vu', 'Tote bag', 'Kiwi jam', marks])
     t.equal(titles[0], 'Déjà vu', marks)
   }
 })
 
 t.test('a short list of short words in another alphabet is still read in its own encoding', async t => {
-  const lists = { 'windows-1251': ['Олія', 'Сіль', 'Хліб'], 'windows-1256': ['کره', 'نمک', 'شکر'] }
-  for (const [encoding, titles] of Object.entries(lists)) t.strictSame((await read(encoding, titles)).titles, titles)
+  for (const [encoding, ...titles] of [
+    ['windows-1251', 'Олія', 'Сіль', 'Хліб'],
+    ['windows-1256', 'کره', 'نمک', 'شکر'],
+    ['windows-1256', 'گل\u200cها'],
+  ]) {
+    t.strictSame((await read(encoding, titles)).titles, titles)
+  }
 })
 
 t.test('a file that would be garbled as windows-1252 is rejected', async t => {

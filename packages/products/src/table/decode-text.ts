@@ -30,8 +30,11 @@ const minLeadOverWestern = 1.5
 /** Cyrillic, Greek, Hebrew, and Arabic, in which no letter of a word is ASCII. */
 const nonLatinEncodings = ['windows-1251', 'windows-1253', 'windows-1255', 'windows-1256']
 
-/** Three letters of those alphabets in a row. Western text rarely has that many accented letters together. */
-const nonLatinWordPattern = /[\p{sc=Cyrillic}\p{sc=Greek}\p{sc=Hebrew}\p{sc=Arabic}]{3}/u
+/**
+ * Three characters of those scripts in a row, which misread Western text rarely has. A misread size such as "½×¾"
+ * becomes "ЅЧѕ", so two of those letters don't start a word. Persian words can contain U+200C.
+ */
+const nonLatinWordPattern = /(?![ЅѕјЧ]{2})[\p{sc=Cyrillic}\p{sc=Greek}\p{scx=Hebrew}\p{scx=Arabic}\u200c]{3}/u
 
 /** Text in another encoding that the detector has taken for windows-1252. */
 const garbledPatterns = [
