@@ -6,13 +6,13 @@ import { basename, dirname, join } from 'node:path'
 import { jsonChecksum } from '@bazaar/contract'
 import { socketPath } from '@bazaar/data-directory'
 import t, { type Test } from 'tap'
-import { createShopWithForeignReplica } from '../../../test/support/foreign-replica.ts'
-import { createTempDirectory } from '../../../test/support/temp-directory.ts'
-import { TestRestore } from './restore-fixture.ts'
+import { createShopWithForeignReplica } from '../../../../test/support/foreign-replica.ts'
+import { createTempDirectory } from '../../../../test/support/temp-directory.ts'
+import { TestRestore } from '../restore-fixture.ts'
 
 const { startCluster, withReplacementLock, withShopLock } = await import('@bazaar/cluster')
 const { runCommand } = await import('@bazaar/terminal')
-const { archiveCommand } = await import('../src/commands/archive.ts')
+const { archiveCommand } = await import('../../src/commands/archive.ts')
 
 const replicas = ['order-1', 'order-2', 'order-3']
 const finishAdvice = { message: /so the shop stays closed; finish it with: \S*bazaar restore --finish --data / }
