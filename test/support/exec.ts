@@ -1,4 +1,4 @@
-import { type ExecFileOptions, execFile } from 'node:child_process'
+import { type ExecFileException, type ExecFileOptions, execFile } from 'node:child_process'
 import { accessSync, constants } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -13,8 +13,8 @@ export async function run(program: string, args: readonly string[], options: Exe
     const { stdout } = await promisify(execFile)(program, [...args], { maxBuffer: maxOutputBytes, ...options })
     return String(stdout)
   } catch (error) {
-    const { message, stdout, stderr } = error as Error & { stdout?: string; stderr?: string }
-    throw new Error([message, stdout, stderr].join('\n').trim(), { cause: error })
+    const { message, stdout, stderr, killed } = error as ExecFileException
+    throw new Error([message, stdout, stderr, killed ? 'It timed out.' : ''].join('\n').trim(), { cause: error })
   }
 }
 

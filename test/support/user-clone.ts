@@ -10,7 +10,10 @@ interface UserClone {
   shell: (command: string) => Promise<string>
 }
 
-/** If a command hangs, its test fails with the command's output, long before the file times out. */
+/**
+ * If a command hangs, its test fails with the command's output, long before the file times out. The command's
+ * processes keep running until the file ends and the reporter kills them.
+ */
 const commandTimeoutMs = 15 * 60_000
 
 /** Copies this checkout into a new repository with nothing installed. Its files are staged, but not committed. */
