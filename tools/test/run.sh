@@ -21,7 +21,7 @@ run_tap() {
 }
 
 # Tests spend part of their time waiting, so it takes more files than cores to keep the cores busy. Slow tests start
-# many processes each, so fewer of them run at once. TEXT may match slow tests too.
+# many processes each, so fewer of them run at once.
 cores=$(node -p 'String(os.availableParallelism())')
 quick_jobs=--jobs=$((cores + 2))
 slow_jobs=--jobs=$((cores + 1))
@@ -68,6 +68,8 @@ case $* in
     elif echo $files | grep -Eq '(^| )test/|/integration/'; then
       bin/bazaar install
     fi
+
+    # TEXT can select slow tests, so use their limit.
     run_tap "$slow_jobs" $files
     ;;
 esac

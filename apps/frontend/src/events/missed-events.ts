@@ -58,8 +58,8 @@ export class MissedEventLoader {
     // A client that starts from the beginning gets every public product, and must not learn a draft's name.
     if (after === 0 || getDrafts().changedAtIndex <= after) return missed
 
-    // The shared events have no IDs, so repeat the client's last ID. If the connection drops during them, the client
-    // resumes from that ID.
+    // The shared events have no IDs, so repeat the client's last ID. If the connection drops while they're being sent,
+    // the client resumes from that ID.
     const lastId = { bytes: Buffer.from(`id: ${positions.toPosition(after)}\n\n`), lastIndex: after }
     const draftChunks = (await this.#draftLoader.run()).filter(({ lastIndex }) => lastIndex > after)
     return { ...missed, chunks: [lastId, ...draftChunks, ...missed.chunks] }

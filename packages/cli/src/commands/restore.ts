@@ -97,7 +97,8 @@ export const restoreCommand = defineCommand({
 
     const source = await resolveRestoreSource(args.file)
 
-    // After Ctrl-C, delay `undo` until the exit. Before then, the lock's sockets prevent removing a new directory.
+    // After Ctrl-C, run `undo` at exit. Until then, the lock's sockets keep it from removing a directory that the
+    // restore created.
     const removeInterruptHandler = onInterrupt(async () => void process.once('exit', () => directory.undo()))
 
     try {
