@@ -72,14 +72,7 @@ t.test("a few accents in windows-1252 aren't mistaken for Cyrillic letters", asy
     t.strictSame((await read('windows-1252', titles)).titles, titles)
   }
 
-  for (const marks of [
-    'Mug\u00a0–\u00a0blue',
-    'Board 8½”×11”',
-    '“Café”®',
-    'Mug «Bébé…»',
-    'Spicy °°°',
-    'Screw ¼×¾ in',
-  ]) {
+  for (const marks of ['Mug\u00a0–\u00a0blue', 'Board 8½”×11”', '“Café”®', 'Mug «Bébé…»', 'Spicy °°°', 'Tube Ø¾×2']) {
     const { titles } = await read('windows-1252', ['Déjà vu', 'Tote bag', 'Kiwi jam', marks])
     t.equal(titles[0], 'Déjà vu', marks)
   }

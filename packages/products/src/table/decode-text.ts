@@ -31,10 +31,10 @@ const minLeadOverWestern = 1.5
 const nonLatinEncodings = ['windows-1251', 'windows-1253', 'windows-1255', 'windows-1256']
 
 /**
- * Three characters of those scripts in a row, which misread Western text rarely has. A misread size such as "½×¾"
- * becomes "ЅЧѕ", so two of those letters don't start a word. Persian words can contain U+200C.
+ * Three Cyrillic, Greek, Hebrew, or Arabic characters in a row, which misread Western text rarely has. Sizes are
+ * excluded, because windows-1251 reads "½¾¼×" as "ЅѕјЧ". U+200C is the non-joiner inside Persian words.
  */
-const nonLatinWordPattern = /(?![ЅѕјЧ]{2})[\p{sc=Cyrillic}\p{sc=Greek}\p{scx=Hebrew}\p{scx=Arabic}\u200c]{3}/u
+const nonLatinWordPattern = /(?!.?[ЅѕјЧ]{2})[\p{sc=Cyrillic}\p{sc=Greek}\p{scx=Hebrew}\p{scx=Arabic}\u200c]{3}/u
 
 /** Text in another encoding that the detector has taken for windows-1252. */
 const garbledPatterns = [
