@@ -10,7 +10,7 @@ Run the static checks and the quick tests, which need only Node.js.
 
   TEXT    run the test files of both tiers that have any TEXT in their path
   --unit  run only the static checks and the unit tests, which need no build
-  --slow  run the other tier: browsers, PostgreSQL, containers, and upgrades
+  --slow  run the other tier: long scenarios, browsers, PostgreSQL, containers, and upgrades
   --soak  run every test, and the randomized ones for hours instead of seconds'
 
 run_tap() {

@@ -97,8 +97,8 @@ export const restoreCommand = defineCommand({
 
     const source = await resolveRestoreSource(args.file)
 
-    // After Ctrl-C, run `undo` at exit. Until then, the lock's sockets keep it from removing a directory that the
-    // restore created.
+    // After Ctrl-C, run `undo` at exit. Any earlier, the lock's sockets would still be in the new directory, and
+    // `undo` couldn't remove it.
     const removeInterruptHandler = onInterrupt(async () => void process.once('exit', () => directory.undo()))
 
     try {
