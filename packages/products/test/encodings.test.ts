@@ -15,7 +15,7 @@ t.test('a file is read in its encoding, which a note names', async t => {
     ['windows-1252', '5€ voucher'],
     ['windows-1252', 'Pääöljy'],
     ['windows-1252', 'Crème brûlée', 'Pâté', 'À la carte'],
-    ['windows-1250', 'Hrnek žlutý', 'Tričko černé', 'Čaj zelený'],
+    ['windows-1250', 'Tričko černé', 'Hrnek žlutý', 'Čaj zelený'],
     ['windows-1251', 'Кукла', 'Кружка белая'],
     ['windows-1253', 'Κούπα λευκή'],
     ['windows-1254', 'Kırmızı kupa', 'Yeşil çay bardağı', 'Doğal sabun', 'Işıklı ayna'],
@@ -33,6 +33,15 @@ t.test('a file is read in its encoding, which a note names', async t => {
   }
 
   t.strictSame(await read('utf-16-le', ['Mug']), { titles: ['Mug'], notes: ['read as utf-16-le'] })
+})
+
+t.test('the note quotes a title that would look wrong in a similar encoding', async t => {
+  for (const [encoding, ...titles] of [
+    ['windows-1250', 'Hrnek žlutý', 'Tričko černé'],
+    ['windows-1252', 'Écharpe', 'Crème'],
+  ]) {
+    t.match((await read(encoding, titles)).notes[0], `if "${titles[1]}" looks wrong`)
+  }
 })
 
 t.test('UTF-8 needs no note', async t => {
@@ -72,9 +81,40 @@ t.test("a few accents in windows-1252 aren't mistaken for Cyrillic letters", asy
     t.strictSame((await read('windows-1252', titles)).titles, titles)
   }
 
-  for (const marks of ['Mug\u00a0–\u00a0blue', 'Board 8½”×11”', '“Café”®', 'Mug «Bébé…»', 'Spicy °°°', 'Tube Ø¾×2']) {
+  for (const marks of [
+    'Mug\u00a0–\u00a0blue',
+    'Board 8½”×11”',
+    '“Café”®',
+    'Mug «Bébé…»',
+    'Spicy °°°',
+    'Screw ¼×¾ in',
+    'Tube ¾×Ø2',
+    'Tube Ø¾×2',
+  ]) {
     const { titles } = await read('windows-1252', ['Déjà vu', 'Tote bag', 'Kiwi jam', marks])
     t.equal(titles[0], 'Déjà vu', marks)
+  }
+})
+
+t.test("a short Western list isn't mistaken for a Central European one", async t => {
+  for (const titles of [
+    ['Écharpe', 'Porte-clés', 'Adhésion', 'Savon', 'Crème', 'Vinyle'],
+    ['Déjà vu', 'Porte-clés', 'Adhésion élève'],
+    ['Fête', 'Porte-clés'],
+    ['Crème', 'Kerze', 'Größe M'],
+    ['Bog', 'Trøje'],
+  ]) {
+    t.strictSame((await read('windows-1252', titles)).titles, titles)
+  }
+})
+
+t.test('a Central European list keeps its own letters, also next to a foreign name', async t => {
+  for (const titles of [
+    ['Hűtőmágnes', 'Bögre', 'Kulcstartó', 'Törölköző'],
+    ['Koszulka biała', 'Książka', 'Świeca', 'Ręcznik'],
+    ['Dětské tričko', 'Přívěsek', 'Růže', 'Stříbrný řetízek', 'Müsli', 'Łódź'],
+  ]) {
+    t.strictSame((await read('windows-1250', titles)).titles, titles)
   }
 })
 
@@ -97,6 +137,7 @@ t.test('a file that would be garbled as windows-1252 is rejected', async t => {
     'damaged UTF-8': Buffer.concat([Buffer.from(toText([...english, 'Käse'])), damagedRow]),
     'damaged UTF-8 with an apostrophe': Buffer.concat([Buffer.from(toText([...english, 'Kate’s mug'])), damagedRow]),
     'one Russian name': iconv.encode(toText([...english, 'Кукла']), 'windows-1251'),
+    'one short Russian name': iconv.encode(toText([...english, 'Мед']), 'windows-1251'),
     'one Polish name': iconv.encode(toText([...english, 'Koszulka biała']), 'windows-1250'),
     'one Japanese name': iconv.encode(toText([...english, 'ガシャポン']), 'cp932'),
   })) {

@@ -31,17 +31,31 @@ const minLeadOverWestern = 1.5
 const nonLatinEncodings = ['windows-1251', 'windows-1253', 'windows-1255', 'windows-1256']
 
 /**
- * Three Cyrillic, Greek, Hebrew, or Arabic characters in a row, which misread Western text rarely has. Sizes are
- * excluded, because windows-1251 reads "½¾¼×" as "ЅѕјЧ". U+200C is the non-joiner inside Persian words.
+ * Three Cyrillic, Greek, Hebrew, or Arabic characters in a row, which misread Western text rarely has. They don't count
+ * if they include a pair from "ЅѕјЧ", which is how windows-1251 reads "½¾¼×" in a size such as "Ø¾×2". U+200C is the
+ * non-joiner inside Persian words.
  */
 const nonLatinWordPattern = /(?!.?[ЅѕјЧ]{2})[\p{sc=Cyrillic}\p{sc=Greek}\p{scx=Hebrew}\p{scx=Arabic}\u200c]{3}/u
+
+/** For each language of windows-1250 and windows-1254, its letters that windows-1252 lacks. */
+const distinctiveLetters: Readonly<Record<string, RegExp>> = {
+  cs: /[čďěňřťů]/i,
+  hr: /[čćđ]/i,
+  hu: /[őű]/i,
+  pl: /[ąćęłńśźż]/i,
+  ro: /[ăşţ]/i,
+  sk: /[čďĺľňŕť]/i,
+  sl: /[čćđ]/i,
+  sr: /[čćđ]/i,
+  tr: /[ğıİş]/i,
+}
 
 /** Text in another encoding that the detector has taken for windows-1252. */
 const garbledPatterns = [
   // UTF-8 with one damaged character, in which "Käse" becomes "KÃ¤se".
   /[ÂÃÐÑ](?![\0-\x7f\xc0-\xff])|â€/,
-  // An English list with a few names in another script, such as "Êóêëà" (Russian) or "ƒKƒV" (Japanese).
-  /[¡-ÿ]{4}|ƒ\p{L}/u,
+  // An English list with a few names in another script, such as "Êóêëà" or "Ìåä" (Russian), or "ƒKƒV" (Japanese).
+  /[¡-ÿ]{4}|(?<!\p{L})[À-Þ][à-ÿ]{2}(?!\p{L})|ƒ\p{L}/u,
   // A few Polish names, in which letters become symbols: "biała" becomes "bia³a".
   /\p{L}[¡-¦¨¬¯±³¶¸¹¼-¿]+\p{L}|(?<!\p{L})[£¯]\p{L}/u,
 ]
@@ -63,7 +77,7 @@ function detectEncoding(bytes: Uint8Array): string {
   // By default, the detector checks only the start of a file for UTF-8, and would miss an "é" further down.
   const maxBytes = Math.max(bytes.length, 1)
   const results = chardet.detectAll(bytes, { includeEncodings, maxBytes, ignoreThreshold: true })
-  const { encoding, confidence } = results[0] ?? { encoding: null, confidence: 0 }
+  const { encoding, confidence, language } = results[0] ?? { encoding: null, confidence: 0, language: null }
 
   const western = results.find(result => result.encoding === 'Windows-1252')
   if (western !== undefined && confidence < minLeadOverWestern * western.confidence) return 'windows-1252'
@@ -71,7 +85,16 @@ function detectEncoding(bytes: Uint8Array): string {
   // The detector names no encoding for text that starts like a binary format. "BMW parts" starts like a bitmap.
   const name = encoding === null || encoding === 'ascii' ? 'utf-8' : encoding.toLowerCase()
 
-  // The detector can take a few accents for Cyrillic letters, so that "Déjà vu" becomes "Dйjа vu".
-  const isMistaken = nonLatinEncodings.includes(name) && !nonLatinWordPattern.test(iconv.decode(bytes, name))
-  return isMistaken ? 'windows-1252' : name
+  return isMistaken(bytes, name, language ?? '') ? 'windows-1252' : name
+}
+
+/**
+ * Whether the decoded text shows no sign of the detected alphabet or language. The detector can take a short French
+ * list for Russian or Hungarian, so that "Déjà vu" becomes "Dйjа vu" or "Déjŕ vu".
+ */
+function isMistaken(bytes: Uint8Array, encoding: string, language: string): boolean {
+  if (nonLatinEncodings.includes(encoding)) return !nonLatinWordPattern.test(iconv.decode(bytes, encoding))
+  if (encoding !== 'windows-1250' && encoding !== 'windows-1254') return false
+
+  return distinctiveLetters[language]?.test(iconv.decode(bytes, encoding)) === false
 }
