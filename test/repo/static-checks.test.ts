@@ -1,7 +1,7 @@
 import t from 'tap'
 import { runScript } from '../support/run-script.ts'
 
-// This file starts late, so run both checks at once, or the second would run alone.
+// This file starts late, so run both checks at once to keep the other cores from idling.
 t.jobs = 2
 
 // Parallel type checkers would repeat each other's work.
