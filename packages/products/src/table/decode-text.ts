@@ -31,14 +31,23 @@ const minLeadOverWestern = 1.5
 const nonLatinEncodings = ['windows-1251', 'windows-1253', 'windows-1255', 'windows-1256']
 
 /**
- * Three Cyrillic, Greek, Hebrew, or Arabic characters in a row, which misread Western text rarely has. They don't count
- * if they include a pair from "ЅѕјЧ", which is how windows-1251 reads "½¾¼×" in a size such as "Ø¾×2". U+200C is the
- * non-joiner inside Persian words.
+ * Three Cyrillic, Greek, Hebrew, or Arabic characters in a row, which misread Western text rarely has. A run doesn't
+ * count if it has two adjacent characters from "ЅѕјЧ". Those are "½¾¼×" misread as windows-1251, as in the size "Ø¾×2".
+ * U+200C is the non-joiner inside Persian words.
  */
 const nonLatinWordPattern = /(?!.?[ЅѕјЧ]{2})[\p{sc=Cyrillic}\p{sc=Greek}\p{scx=Hebrew}\p{scx=Arabic}\u200c]{3}/u
 
-/** For each language of windows-1250 and windows-1254, its letters that windows-1252 lacks. */
-const distinctiveLetters: Readonly<Record<string, RegExp>> = {
+/** Central European and Turkish, which differ from windows-1252 in only some letters. */
+const latinEncodings = ['windows-1250', 'windows-1254']
+
+/**
+ * From this score on, one of those two encodings is accepted whatever language the detector names. Western lists that
+ * were mistaken for them scored up to 0.03.
+ */
+const minTrustedScore = 0.04
+
+/** For each language of those two encodings, letters that its texts use and windows-1252 lacks. */
+const lettersByLanguage: Readonly<Record<string, RegExp>> = {
   cs: /[čďěňřťů]/i,
   hr: /[čćđ]/i,
   hu: /[őű]/i,
@@ -85,16 +94,16 @@ function detectEncoding(bytes: Uint8Array): string {
   // The detector names no encoding for text that starts like a binary format. "BMW parts" starts like a bitmap.
   const name = encoding === null || encoding === 'ascii' ? 'utf-8' : encoding.toLowerCase()
 
-  return isMistaken(bytes, name, language ?? '') ? 'windows-1252' : name
+  // The detector can take a short French list for Russian or Hungarian, so that "Déjà vu" becomes "Dйjа vu" or
+  // "Déjŕ vu".
+  if (nonLatinEncodings.includes(name) && !nonLatinWordPattern.test(iconv.decode(bytes, name))) return 'windows-1252'
+
+  const isDoubtful = latinEncodings.includes(name) && confidence < minTrustedScore
+  return isDoubtful && !fitsLanguage(iconv.decode(bytes, name), language ?? '') ? 'windows-1252' : name
 }
 
-/**
- * Whether the decoded text shows no sign of the detected alphabet or language. The detector can take a short French
- * list for Russian or Hungarian, so that "Déjà vu" becomes "Dйjа vu" or "Déjŕ vu".
- */
-function isMistaken(bytes: Uint8Array, encoding: string, language: string): boolean {
-  if (nonLatinEncodings.includes(encoding)) return !nonLatinWordPattern.test(iconv.decode(bytes, encoding))
-  if (encoding !== 'windows-1250' && encoding !== 'windows-1254') return false
-
-  return distinctiveLetters[language]?.test(iconv.decode(bytes, encoding)) === false
+/** Whether the text has letters that windows-1252 lacks, and the language uses all of them. */
+function fitsLanguage(text: string, language: string): boolean {
+  const letters = text.match(/(?![šž])[Ā-ž]/gi) ?? []
+  return letters.length > 0 && letters.every(letter => lettersByLanguage[language]?.test(letter))
 }
