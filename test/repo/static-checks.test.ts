@@ -1,7 +1,7 @@
 import t from 'tap'
 import { runScript } from '../support/run-script.ts'
 
-// This file starts late, so run both checks at once to keep the other cores from idling.
+// This file is among the last to start, so run both checks at once to use the idle cores.
 t.jobs = 2
 
 // Parallel type checkers would repeat each other's work.
