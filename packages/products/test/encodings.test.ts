@@ -39,6 +39,7 @@ t.test('the note quotes a title that would look wrong in a similar encoding', as
   for (const [encoding, ...titles] of [
     ['windows-1250', 'Hrnek žlutý', 'Tričko černé'],
     ['windows-1252', 'Écharpe', 'Crème'],
+    ['windows-1252', 'Café', '£5 voucher'],
     ['windows-1252', 'Kate’s voucher – 10 €', 'Crème'],
   ]) {
     t.match((await read(encoding, titles)).notes[0], `if "${titles[1]}" looks wrong`)
@@ -105,17 +106,20 @@ t.test("a short Western list isn't mistaken for a Central European one", async t
     ['Porte-clés', 'Adhésion', 'Tapis 2 m²'],
     ['Crème', 'Kerze', 'Größe M'],
     ['Bog', 'Trøje'],
+    repeat(['Porte-clés bleu', 'Porte-clés crème', 'Adhésion élève'], 300),
+    repeat(['Boné Logo', 'Ímã Logo', 'Ímã Classic'], 60),
     ['Krus', 'Kop', 'Hættetrøje', 'Trøje'],
   ]) {
     t.strictSame((await read('windows-1252', titles)).titles, titles)
   }
 })
 
-t.test('a Central European list keeps its letters, also if the detector names the wrong language', async t => {
+t.test('a Central European list keeps its letters, even if the detector names the wrong language', async t => {
   for (const titles of [
     ['Hűtőmágnes', 'Bögre', 'Kulcstartó', 'Törölköző'],
     ['Koszulka biała', 'Książka', 'Świeca', 'Ręcznik'],
-    ['Dětské tričko', 'Přívěsek', 'Růže', 'Stříbrný řetízek', 'Müsli'],
+    ['Dětské tričko', 'Přívěsek', 'Růže', 'Stříbrný řetízek', 'Müsli', 'Łódź'],
+    ['Tričko', 'Kľúčenka', 'Fľaša', 'Hrnček', 'Taška'],
     repeat(['Koszulka męska Logo czarna XL', 'Koszulka damska Skull szara M', 'Koszulka męska Tour zielona S'], 600),
   ]) {
     t.strictSame((await read('windows-1250', titles)).titles, titles)

@@ -4,6 +4,7 @@
  */
 import iconv from 'iconv-lite'
 import { chardet } from 'jschardet'
+import { fitsLanguage, fitsWesternLanguage } from './alphabets.ts'
 
 export interface DecodedText {
   text: string
@@ -36,28 +37,6 @@ const nonLatinEncodings = ['windows-1251', 'windows-1253', 'windows-1255', 'wind
  * U+200C is the non-joiner inside Persian words.
  */
 const nonLatinWordPattern = /(?!.?[ЅѕјЧ]{2})[\p{sc=Cyrillic}\p{sc=Greek}\p{scx=Hebrew}\p{scx=Arabic}\u200c]{3}/u
-
-/** Central European and Turkish, which differ from windows-1252 in only some letters. */
-const latinEncodings = ['windows-1250', 'windows-1254']
-
-/**
- * From this score on, one of those two encodings is accepted whatever language the detector names. Western lists that
- * were mistaken for them scored up to 0.03.
- */
-const minTrustedScore = 0.04
-
-/** For each language of those two encodings, letters that its texts use and windows-1252 lacks. */
-const lettersByLanguage: Readonly<Record<string, RegExp>> = {
-  cs: /[čďěňřťů]/i,
-  hr: /[čćđ]/i,
-  hu: /[őű]/i,
-  pl: /[ąćęłńśźż]/i,
-  ro: /[ăşţ]/i,
-  sk: /[čďĺľňŕť]/i,
-  sl: /[čćđ]/i,
-  sr: /[čćđ]/i,
-  tr: /[ğıİş]/i,
-}
 
 /** Text in another encoding that the detector has taken for windows-1252. */
 const garbledPatterns = [
@@ -94,16 +73,13 @@ function detectEncoding(bytes: Uint8Array): string {
   // The detector names no encoding for text that starts like a binary format. "BMW parts" starts like a bitmap.
   const name = encoding === null || encoding === 'ascii' ? 'utf-8' : encoding.toLowerCase()
 
-  // The detector can take a short French list for Russian or Hungarian, so that "Déjà vu" becomes "Dйjа vu" or
-  // "Déjŕ vu".
+  // The detector can take a few accents for Cyrillic letters, so that "Déjà vu" becomes "Dйjа vu".
   if (nonLatinEncodings.includes(name) && !nonLatinWordPattern.test(iconv.decode(bytes, name))) return 'windows-1252'
 
-  const isDoubtful = latinEncodings.includes(name) && confidence < minTrustedScore
-  return isDoubtful && !fitsLanguage(iconv.decode(bytes, name), language ?? '') ? 'windows-1252' : name
-}
-
-/** Whether the text has letters that windows-1252 lacks, and the language uses all of them. */
-function fitsLanguage(text: string, language: string): boolean {
-  const letters = text.match(/(?![šž])[Ā-ž]/gi) ?? []
-  return letters.length > 0 && letters.every(letter => lettersByLanguage[language]?.test(letter))
+  // It can also take French for Hungarian, so that "Crème" becomes "Crčme", although Hungarian has no č.
+  const isMistaken =
+    (name === 'windows-1250' || name === 'windows-1254') &&
+    fitsWesternLanguage(iconv.decode(bytes, 'windows-1252')) &&
+    !fitsLanguage(iconv.decode(bytes, name), language ?? '')
+  return isMistaken ? 'windows-1252' : name
 }
