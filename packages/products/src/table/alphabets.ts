@@ -20,20 +20,32 @@ const easternAlphabets: Readonly<Record<string, string>> = {
   sk: 'áäčďéíĺľňóôŕšťúýž',
   sl: 'čćđšž',
   sr: 'čćđšž',
-  tr: 'âçğıİîöşûü',
+  tr: 'âçğıîöşûü',
 }
 
+/** The accented Latin letters, and "˛" and "˝", which are "²" and "½" misread as windows-1250. */
+const accentedPattern = /(?![×÷])[\u00c0-\u02dd]/g
+
+/** These are the same in all three encodings, and foreign names such as "Pokémon" bring them into any language. */
+const borrowedLetters = 'äéöü'
+
 export function fitsWesternLanguage(text: string): boolean {
-  return Object.values(westernAlphabets).some(alphabet => usesOnly(text, alphabet))
+  const letters = findAccentedLetters(text)
+  return Object.values(westernAlphabets).some(alphabet => letters.every(letter => alphabet.includes(letter)))
 }
 
 export function fitsLanguage(text: string, language: string): boolean {
+  const letters = findAccentedLetters(text)
+  const unborrowed = letters.filter(letter => !borrowedLetters.includes(letter))
+
+  // If half or more are borrowed letters, they don't come from a few foreign names, so they must fit too.
+  const relevant = unborrowed.length > letters.length / 2 ? unborrowed : letters
+
   // The detector often calls Polish Hungarian.
   const candidates = language === 'hu' ? ['hu', 'pl'] : [language]
-  return candidates.some(candidate => usesOnly(text, easternAlphabets[candidate] ?? ''))
+  return candidates.some(candidate => relevant.every(letter => easternAlphabets[candidate]?.includes(letter)))
 }
 
-function usesOnly(text: string, alphabet: string): boolean {
-  // The range has the accented Latin letters, and the lone accents that "²" and "½" become in windows-1250.
-  return !new RegExp(`(?![${alphabet}×÷])[\\u00c0-\\u02dd]`, 'i').test(text)
+function findAccentedLetters(text: string): string[] {
+  return text.toLowerCase().match(accentedPattern) ?? []
 }

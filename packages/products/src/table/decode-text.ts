@@ -76,7 +76,8 @@ function detectEncoding(bytes: Uint8Array): string {
   // The detector can take a few accents for Cyrillic letters, so that "Déjà vu" becomes "Dйjа vu".
   if (nonLatinEncodings.includes(name) && !nonLatinWordPattern.test(iconv.decode(bytes, name))) return 'windows-1252'
 
-  // It can also take French for Hungarian, so that "Crème" becomes "Crčme", although Hungarian has no č.
+  // The detector can also take French for Hungarian, so that "Crème" becomes "Crčme". Overrule it if the letters fit a
+  // Western language, but not the language that it named.
   const isMistaken =
     (name === 'windows-1250' || name === 'windows-1254') &&
     fitsWesternLanguage(iconv.decode(bytes, 'windows-1252')) &&
