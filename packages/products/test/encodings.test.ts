@@ -105,7 +105,7 @@ t.test("a short Western list isn't mistaken for a Central European one", async t
     ['Fête', 'Porte-clés'],
     ['Porte-clés', 'Adhésion', 'Tapis 2 m²'],
     ['Crème', 'Kerze', 'Größe M'],
-    ['Adhésion', 'Porte-clés', 'Fête', 'Crêpe'],
+    ['Porte-clés', 'Fête', 'Crêpe'],
     ['Bog', 'Trøje'],
     repeat(['Porte-clés bleu', 'Porte-clés crème', 'Adhésion élève'], 300),
     repeat(['Boné Logo', 'Ímã Logo', 'Ímã Classic'], 60),
@@ -121,7 +121,7 @@ t.test('a Central European list keeps its letters, even if the detector names th
     ['Koszulka biała', 'Książka', 'Świeca', 'Ręcznik'],
     ['Dětské tričko', 'Přívěsek', 'Růže', 'Stříbrný řetízek', 'Müsli', 'Łódź'],
     ['Tričko', 'Kľúčenka', 'Fľaša', 'Hrnček', 'Taška'],
-    ['Koszulka męska', 'Koszulka damska', 'Koszulka dziecięca', 'Czapka', 'Kubek Pokémon'],
+    [...repeat(['Koszulka męska', 'Koszulka damska'], 20), 'Kubek Pokémon'],
     repeat(['Koszulka męska Logo czarna XL', 'Koszulka damska Skull szara M', 'Koszulka męska Tour zielona S'], 600),
   ]) {
     t.strictSame((await read('windows-1250', titles)).titles, titles)

@@ -23,10 +23,10 @@ const easternAlphabets: Readonly<Record<string, string>> = {
   tr: 'âçğıîöşûü',
 }
 
-/** The accented Latin letters, and "˛" and "˝", which are "²" and "½" misread as windows-1250. */
+/** Matches accented Latin letters. It also matches "˛" and "˝", which is how windows-1250 reads "²" and "½". */
 const accentedPattern = /(?![×÷])[\u00c0-\u02dd]/g
 
-/** These are the same in all three encodings, and foreign names such as "Pokémon" bring them into any language. */
+/** Names such as "Pokémon" bring these into any language. Their bytes are the same in windows-1250, 1252, and 1254. */
 const borrowedLetters = 'äéöü'
 
 export function fitsWesternLanguage(text: string): boolean {
@@ -38,8 +38,8 @@ export function fitsLanguage(text: string, language: string): boolean {
   const letters = findAccentedLetters(text)
   const unborrowed = letters.filter(letter => !borrowedLetters.includes(letter))
 
-  // If half or more are borrowed letters, they don't come from a few foreign names, so they must fit too.
-  const relevant = unborrowed.length > letters.length / 2 ? unborrowed : letters
+  // Ignore borrowed letters only if they are rare. Frequent ones belong to the list's own language.
+  const relevant = unborrowed.length > letters.length * 0.75 ? unborrowed : letters
 
   // The detector often calls Polish Hungarian.
   const candidates = language === 'hu' ? ['hu', 'pl'] : [language]
