@@ -1,7 +1,7 @@
 # Build and run the shop in a container:
 #   docker build -t bazaar -f Containerfile .
 #   docker run -p 8080:8080 -v bazaar:/data bazaar
-ARG NODE=docker.io/library/node:24-slim
+ARG NODE=docker.io/library/node:26-slim
 
 FROM ${NODE} AS build
 WORKDIR /source

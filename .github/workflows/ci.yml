@@ -14,7 +14,7 @@ jobs:
     runs-on: ubuntu-24.04
     # The system that Bazaar is tested on. Some tests make networks and file systems of their own.
     container:
-      image: node:24-bookworm
+      image: node:26-bookworm
       # Without the host's cgroup namespace, a test can't limit memory. --init reaps the processes that tests orphan.
       options: --privileged --cgroupns=host --init
       volumes:
@@ -28,20 +28,19 @@ jobs:
       - run: git config --system --add safe.directory '*'
       - run: bash .ci/run
 
-  # The README's two commands, on the oldest Node.js that it names and on the one that Bazaar is developed with.
+  # The README's two commands, on macOS and on ARM.
   readme:
     strategy:
       fail-fast: false
       matrix:
         runner: [macos-latest, ubuntu-24.04-arm]
-        node: ["20.18.1", "24"]
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v6
       - uses: actions/setup-node@v6
         with:
-          node-version: ${{ matrix.node }}
+          node-version: 26
       - name: Start the shop, order, and stop it
         run: |
           ./bin/bazaar up &

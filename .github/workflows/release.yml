@@ -27,8 +27,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          # The oldest that users may have. The package is also tried on the Node 24 that comes with the dependencies.
-          node-version: 20
+          node-version: 26
       - name: Refuse a tag that differs from the version
         run: |
           version=$(node -p 'require("./package.json").version')

@@ -10,7 +10,7 @@ jobs:
     runs-on: ubuntu-24.04
     # The same system as in ci.yml.
     container:
-      image: node:24-bookworm
+      image: node:26-bookworm
       options: --privileged --cgroupns=host --init
       volumes:
         - /tmp

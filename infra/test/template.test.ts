@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { type ContextKey, contextKeyDescriptions, parseDeployOptions } from '@bazaar/cli/deploy'
-import { App, Aspects } from 'aws-cdk-lib'
+import { App, Validations } from 'aws-cdk-lib'
 import { Annotations, Match } from 'aws-cdk-lib/assertions'
-import { AwsSolutionsChecks, NagSuppressions } from 'cdk-nag'
+import { AwsSolutionsChecks } from 'cdk-nag'
 import t from 'tap'
 import { assertShape } from '../../test/support/assert-shape.ts'
 import { createTempDirectory } from '../../test/support/temp-directory.ts'
@@ -546,20 +546,11 @@ t.test('the instance treats a signal as late before CloudFormation does', async 
 
 t.test('cdk-nag finds nothing except the documented exceptions', async t => {
   const stack = createStack()
-  NagSuppressions.addStackSuppressions(stack, [
+  Validations.of(stack).acknowledge(
     { id: 'AwsSolutions-EC23', reason: "a shop's public port is open to everyone" },
     { id: 'AwsSolutions-EC28', reason: 'detailed monitoring costs extra, and the shop has its own metrics' },
     { id: 'AwsSolutions-EC29', reason: 'the instance holds no data: the orders are on a retained volume' },
-  ])
-  Aspects.of(stack).add(new AwsSolutionsChecks())
-
-  const annotations = Annotations.fromStack(stack)
-  const findings = [
-    ...annotations.findError('*', Match.anyValue()),
-    ...annotations.findWarning('*', Match.stringLikeRegexp('AwsSolutions')),
-  ]
-  t.strictSame(
-    findings.map(({ id, entry }) => `${id}: ${entry.data}`),
-    [],
   )
+
+  t.strictSame(new AwsSolutionsChecks().validateScope(stack).violations, [])
 })

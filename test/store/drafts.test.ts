@@ -113,7 +113,7 @@ t.test('pages skip any number of drafts', async t => {
   await addDraft(shop, 'LP-4')
 
   const paged = []
-  for (let after = ''; after !== null; ) {
+  for (let after = ''; after !== null;) {
     const { data, next } = await shop.requestAsBuyer('GET', `/products?limit=2${after && `&after=${after}`}`)
     paged.push(...data.map(({ name }) => name))
     after = next && encodeURIComponent(next)

@@ -6,7 +6,7 @@
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { isDeepStrictEqual, parseArgs } from 'node:util'
-import { importSource } from './import-source.js'
+import * as contractExports from '../../packages/contract/src/index.ts'
 
 /**
  * @typedef {object} Schema The keywords of JSON Schema that the contract uses.
@@ -34,8 +34,7 @@ const typesDirectory = join(bundleDirectory, 'types')
 const declarationPattern =
   /^(\/\*\*(?:(?!\*\/)[\s\S])*\*\/\n)?(export )?(?:declare )?(type|interface|class|const) (\w+).*\n(?:[ }\])].*\n)*/gm
 
-/** @type {Record<string, Schema>} */
-const schemas = await importSource('packages/contract/src/index.ts')
+const schemas = /** @type {Record<string, Schema>} */ (/** @type {unknown} */ (contractExports))
 const contractDeclarations = readdirSync(join(packagesDirectory, 'contract/src'), { recursive: true, encoding: 'utf8' })
   .filter(file => /^(api|rules|store|util)\b.*\.ts$/.test(file))
   .sort()

@@ -55,8 +55,8 @@ export const programOptions = {
   bundle: true,
   platform: 'node',
   format: 'esm',
-  target: 'node20',
-  inject: ['tools/build/node-20.js'],
+  // After an upgrade from 1.12, the old supervisor starts the new services with its own Node.js 24.
+  target: 'node24',
   external: unusedPackages,
   plugins: [requireBuiltins, quietStripeSdk, trimAwsSdk],
   banner: { js: commonJsShim },

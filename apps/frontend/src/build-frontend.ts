@@ -1,4 +1,3 @@
-import { setMaxListeners } from 'node:events'
 import type { Service } from '@bazaar/service'
 import { noStore, type StoreHooks } from './store/hooks.ts'
 import { type Components, createComponents } from './wiring/create-components.ts'
@@ -36,9 +35,7 @@ export function buildFrontend(deps: FrontendDeps): Frontend {
   for (const source of features.flatMap(feature => feature.alertSources ?? [])) components.alerts.addSource(source)
   const { publicApp, internalApp } = buildHttpServers(components, features)
 
-  // Every background loop listens for the shutdown, and Node.js 20 would warn of a leak at more than ten.
   const shutdown = new AbortController()
-  setMaxListeners(0, shutdown.signal)
   components.samples.shutdownSignal = shutdown.signal
 
   return {

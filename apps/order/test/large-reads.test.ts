@@ -66,7 +66,7 @@ t.test('pages of large orders and payments end early, and the next one continues
   const client = await serveLargeOrders(t)
 
   const listed: number[][] = []
-  for (let after: number | null = 0; after !== null; ) {
+  for (let after: number | null = 0; after !== null;) {
     const page: OrderPage = await client.query({ limit: 1000, after })
     listed.push(page.orders.map(({ number }) => number))
     after = page.next

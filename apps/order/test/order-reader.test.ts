@@ -122,7 +122,7 @@ t.test('the order list is paginated in both directions', async t => {
 
   const readPages = async (query: Extract<OrderQuery, { limit: number }>, cursor: 'after' | 'before') => {
     const pageNumbers: number[][] = []
-    for (let next = query[cursor] ?? null; pageNumbers.length < 50; ) {
+    for (let next = query[cursor] ?? null; pageNumbers.length < 50;) {
       const page = (await reader.read({ ...query, ...(next !== null && { [cursor]: next }) })) as OrderPage
       pageNumbers.push(page.orders.map(({ number }) => number))
       next = page.next

@@ -26,16 +26,13 @@ t.test("an address that this server doesn't have is reported", async t => {
 })
 
 t.test('where sockets cannot share a port, as on macOS, one socket per address serves it', async t => {
-  // Node 22 has no BoundSocket, and always gets one socket per address.
-  if (net.BoundSocket !== undefined) {
-    class UnsharedSocket extends net.BoundSocket {
-      constructor(options: ConstructorParameters<typeof net.BoundSocket>[0]) {
-        if (options?.reusePort) throw Object.assign(new Error('bind ENOTSUP'), { code: 'ENOTSUP' })
-        super(options)
-      }
+  class UnsharedSocket extends net.BoundSocket {
+    constructor(options: ConstructorParameters<typeof net.BoundSocket>[0]) {
+      if (options?.reusePort) throw Object.assign(new Error('bind ENOTSUP'), { code: 'ENOTSUP' })
+      super(options)
     }
-    t.intercept(net, 'BoundSocket', { value: UnsharedSocket })
   }
+  t.intercept(net, 'BoundSocket', { value: UnsharedSocket })
 
   const opened = await openPublicPort('0.0.0.0', 0)
   t.teardown(() => opened.close())

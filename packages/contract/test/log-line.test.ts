@@ -148,7 +148,7 @@ const keyFragments = ['"', '\\', '{', '}],', ',"lines":[', ' ', 'a', 'Z', '7', '
 
 function randomText(random: Random, from: readonly string[], maxLength: number): string {
   let text = ''
-  for (const length = 1 + random.nextInt(maxLength); text.length < length; ) text += random.pick(from)
+  for (const length = 1 + random.nextInt(maxLength); text.length < length;) text += random.pick(from)
   return text
 }
 

@@ -46,7 +46,7 @@ export class ComparedShop extends TestShop {
   async getAllPages(path: string, query: Query & { limit: number }, cursor: 'after' | 'before') {
     const rows = []
 
-    for (let position = {}; ; ) {
+    for (let position = {}; ;) {
       const { data, next } = await this.get(path, { ...query, ...position })
       assert(data.length <= query.limit, `a page of ${path} has ${data.length} rows, with limit=${query.limit}`)
       rows.push(...data)

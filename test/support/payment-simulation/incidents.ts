@@ -31,7 +31,7 @@ const unawareMs = 1000
 
 /** Runs each incident once, in a random order. Shorter runs have shorter pauses between them. */
 export async function runIncidents(world: World, names: readonly string[], days: number): Promise<void> {
-  for (const remaining = [...names]; remaining.length > 0; ) {
+  for (const remaining = [...names]; remaining.length > 0;) {
     const [name] = remaining.splice(world.random.nextInt(remaining.length), 1) as [string]
     if (!(await world.wait(dayMs + world.random.nextInt((days * dayMs) / 12)))) return
 

@@ -216,7 +216,7 @@ async function waitUntilNothingIsReserved(shop: BazaarClient): Promise<void> {
 async function listPaidOrders(shop: BazaarClient): Promise<OrderDetails[]> {
   const orders: OrderDetails[] = []
 
-  for (let after: number | null = 0; after !== null; ) {
+  for (let after: number | null = 0; after !== null;) {
     const page = await shop.listOrders({ state: 'placed', after, limit: 1000 })
     orders.push(...page.data)
     after = page.next

@@ -17,7 +17,7 @@ interface Order {
 export async function listOrders(server: TestShop, state: 'held' | 'placed'): Promise<Order[]> {
   const orders: Order[] = []
 
-  for (let after: number | null = 0; after !== null; ) {
+  for (let after: number | null = 0; after !== null;) {
     const page = await server.request('GET', `/orders?state=${state}&limit=1000&after=${after}`)
     orders.push(...page.data)
     after = page.next ?? null

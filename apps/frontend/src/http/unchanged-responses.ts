@@ -2,7 +2,7 @@ import { hash } from 'node:crypto'
 import type { Service } from '@bazaar/service'
 import type { FastifyRequest, onSendAsyncHookHandler } from 'fastify'
 import fastifyPlugin from 'fastify-plugin'
-import fresh from 'fresh'
+import { fresh } from 'fresh'
 
 /** What the admin polls because it can change without a log entry, or doesn't change with most entries. */
 const polledRoutes = [
@@ -19,12 +19,9 @@ const polledRoutes = [
 /** The server's time in `GET /store`, which doesn't count as a change. */
 const timePattern = /"now":\d+/
 
-/**
- * Whether `If-None-Match` names this ETag. Only that header is passed on. A browser adds `Cache-Control: no-cache` to
- * a script's poll, and the library would then never report a match.
- */
+/** Whether `If-None-Match` names this ETag. Only that header is passed on, because our responses have no date. */
 export function isKnownToClient({ headers }: Pick<FastifyRequest, 'headers'>, etag: string): boolean {
-  return fresh({ 'if-none-match': headers['if-none-match'] }, { etag })
+  return fresh({ 'if-none-match': headers['if-none-match'] }, { getHeader: () => etag })
 }
 
 /** The ETag depends only on the content, so it's the same on every server. */

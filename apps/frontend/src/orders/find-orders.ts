@@ -9,7 +9,7 @@ export async function findOrders(
 ): Promise<LoggedOrder[]> {
   const orders: LoggedOrder[] = []
 
-  for (let remaining = [...new Set(numbers)]; remaining.length > 0; ) {
+  for (let remaining = [...new Set(numbers)]; remaining.length > 0;) {
     const batch = remaining.slice(0, maxNumbersPerQuery)
     const page: OrderPage = await queries.execute({ ...filter, numbers: batch, limit: maxOrdersPerPage })
     orders.push(...page.orders)

@@ -85,7 +85,7 @@ async function removeDrafts(list: Buffer, drafts: Drafts): Promise<Buffer> {
   const result = Buffer.allocUnsafe(list.length)
   let length = listStart.copy(result)
 
-  for (let start = list.indexOf(productStart); start !== -1; ) {
+  for (let start = list.indexOf(productStart); start !== -1;) {
     const nextStart = list.indexOf(productStart, start + bytesPerTurn)
     const end = nextStart === -1 ? list.length - listEnd.length : nextStart - 1
     const products: Product[] = JSON.parse(`[${list.toString('utf8', start, end)}]`)

@@ -134,7 +134,7 @@ export class UnixTransport implements Transport {
     let sender: MemberId | null = null
     this.#incoming.add(socket)
 
-    socket.on('data', chunk => {
+    socket.on('data', (chunk: Buffer) => {
       try {
         for (const message of reader.read(chunk)) {
           this.#assertValidEndpoints(message)

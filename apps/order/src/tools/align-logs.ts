@@ -69,7 +69,7 @@ function raiseHighest(highest: HighestValues, { text }: Line): void {
 }
 
 function* readIntactLines(log: ReadableLog): Generator<Line> {
-  for (let offset = 0; offset < log.size; ) {
+  for (let offset = 0; offset < log.size;) {
     const cursor = new LineCursor(log.read(offset, 2 * maxLogLineBytes))
     while (cursor.next()) {
       if (cursor.verify()) {

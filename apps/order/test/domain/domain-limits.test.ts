@@ -309,7 +309,7 @@ t.test('reports and stock histories continue across a stretch of the log that is
   await run(order({ lines: [tux(3)] }))
 
   const soldByPage: unknown[] = []
-  for (let after: string | null | undefined; after !== null; ) {
+  for (let after: string | null | undefined; after !== null;) {
     const page = runToEnd(readSales(log, ledger, zone, { soldFrom: '2026-01-01', soldTo: '2026-01-01', after }))
     soldByPage.push(page.sales[0]?.sold ?? 0)
     after = page.next

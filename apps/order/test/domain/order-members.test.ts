@@ -47,7 +47,7 @@ for (const [member, { value, other, stored = { [member]: value } }] of Object.en
     t.equal(reused.error?.reason, 'KEY_REUSED', 'normalizeOrder compares it')
 
     const replayed = new Ledger(index => log.readLines(index, index), 0)
-    for (const cursor = new LineCursor(log.readLines(1, ledger.appliedIndex)); cursor.next(); ) replayed.apply(cursor)
+    for (const cursor = new LineCursor(log.readLines(1, ledger.appliedIndex)); cursor.next();) replayed.apply(cursor)
     t.hasStrict(replayed.readOrder(2), stored)
   })
 }

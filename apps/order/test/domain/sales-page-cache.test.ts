@@ -90,7 +90,7 @@ const listUnits = ({ sales }: SalesReportPage) => sales.map(({ name, sold }) => 
 
 async function addUpPages(read: Shop['readWarm' | 'readCold'], range: SalesReportQuery): Promise<SalesReportPage> {
   const totals = new SalesTotals()
-  for (let after: string | null | undefined; after !== null; ) {
+  for (let after: string | null | undefined; after !== null;) {
     const page = await read({ ...range, after })
     totals.add(page)
     after = page.next

@@ -29,7 +29,7 @@ async function createShop(stock: Readonly<Record<string, number>>) {
   /** Reads a product's whole history, `count` changes at a time. */
   const readHistory = async (name: string, count: number): Promise<ProductChange[]> => {
     const changes: ProductChange[] = []
-    for (let before: string | null | undefined; before !== null; ) {
+    for (let before: string | null | undefined; before !== null;) {
       const page = await reader.read({ changesOf: name, count, ...(before !== undefined && { before }) })
       assert(page !== null)
       changes.push(...(page as ProductHistoryPage).changes)
@@ -41,7 +41,7 @@ async function createShop(stock: Readonly<Record<string, number>>) {
 
   const readSales = async (day: string): Promise<Sale[]> => {
     const sales: Sale[] = []
-    for (let after: string | null | undefined; after !== null; ) {
+    for (let after: string | null | undefined; after !== null;) {
       const page = (await reader.read({
         soldFrom: day,
         soldTo: day,

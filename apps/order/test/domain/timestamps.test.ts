@@ -31,7 +31,7 @@ async function createShop() {
   /** The numbers of the orders in a day's sales report. */
   const readReport = (day: string): number[] => {
     const orders: number[] = []
-    for (let after: string | null | undefined; after !== null; ) {
+    for (let after: string | null | undefined; after !== null;) {
       const page = runToEnd(
         readSales(shop.log, shop.ledger, getZone(), { soldFrom: day, soldTo: day, payments: true, after }),
       )

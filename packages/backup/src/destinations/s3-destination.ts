@@ -201,7 +201,7 @@ async function* splitIntoParts(content: AsyncIterable<Uint8Array>): AsyncIterabl
   let length = 0
 
   for await (const chunk of content) {
-    for (let offset = 0; offset < chunk.length; ) {
+    for (let offset = 0; offset < chunk.length;) {
       if (length === uploadPartBytes) {
         yield { bytes: part, isLast: false }
         length = 0

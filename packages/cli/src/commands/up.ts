@@ -30,7 +30,7 @@ import { columnOption, loadColumnMappings, parseColumnOptions, saveColumnMapping
 import { checkBackupOption } from '../startup/backup-option.ts'
 import { printStartupBanner } from '../startup/banner.ts'
 import { isDetached, rotateDetachedLog, startDetached } from '../startup/detach.ts'
-import { checkEnvironmentVariables, warnAboutOldNode, warnAboutOtherOwner } from '../startup/environment.ts'
+import { checkEnvironmentVariables, warnAboutOtherOwner } from '../startup/environment.ts'
 import { createEventFormatter } from '../startup/event-formatter.ts'
 import { withDataDirectory } from '../startup/new-directory.ts'
 import { reportStartupProgress } from '../startup/progress.ts'
@@ -206,7 +206,6 @@ async function runShop(options: ShopOptions, productNotes: readonly string[]): P
   const onOutput = options.logs === 'stdout' ? print : undefined
 
   console.log(`starting Bazaar ${bazaarVersion}: ${describeProcesses(options)} on ${options.data}`)
-  warnAboutOldNode(process.versions.node)
   for (const note of productNotes) console.log(`  products: ${note}`)
 
   // Kubernetes would answer an exit with longer and longer pauses, which outlast the outage.

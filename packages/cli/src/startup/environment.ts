@@ -9,14 +9,6 @@ const ignoredVariablePattern = /^BAZAAR_(?:URL|TOKEN|CALLED|SOAK|STRIPE_URL|SERV
 /** Names up to this long tolerate only one typo, because two would match unrelated names such as BAZAAR_HOME. */
 const shortNameLength = 'BAZAAR_HOST'.length
 
-const oldestMaintainedNode = 22
-
-export function warnAboutOldNode(version: string): void {
-  const major = Number.parseInt(version, 10)
-  if (major >= oldestMaintainedNode) return
-  console.log(`  note:  Node.js ${major} gets no more security fixes; upgrade to Node.js 24`)
-}
-
 export function warnAboutOtherOwner(dataDirectory: string): void {
   if (process.getuid?.() !== 0 || !pathExists(dataDirectory) || statSync(dataDirectory).uid === 0) return
   console.error(

@@ -17,16 +17,17 @@ export function createPooledConnection(origin: URL, clientOptions: Client.Option
   client.dispatch = (options, handler) => {
     const { signal, delivery } = options as DispatchOptions
     if (signal.aborted || (delivery !== undefined && performance.now() > delivery.sendBy)) {
-      handler.onError?.(signal.reason ?? new QueueTimeoutError())
+      // An unsent request has no controller. undici passes null, too, although its types don't say so.
+      handler.onResponseError?.(null as never, signal.reason ?? new QueueTimeoutError())
       return true
     }
 
     if (delivery !== undefined) {
       // undici calls this once it has a connection, right before it writes the request.
-      const onConnect = handler.onConnect?.bind(handler)
-      handler.onConnect = abort => {
+      const onRequestStart = handler.onRequestStart?.bind(handler)
+      handler.onRequestStart = (controller, context) => {
         delivery.isSent = true
-        onConnect?.(abort)
+        onRequestStart?.(controller, context)
       }
     }
 

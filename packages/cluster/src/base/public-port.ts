@@ -1,6 +1,6 @@
 import { lookup } from 'node:dns/promises'
 import { once } from 'node:events'
-import net, { type AddressInfo, createServer, isIPv6 } from 'node:net'
+import net, { type AddressInfo, createServer } from 'node:net'
 import { ClusterError } from './errors.ts'
 
 /** How many sockets share the port. After a crash, 10,000 clients may reconnect at once, but a backlog holds 4,096. */
@@ -56,7 +56,7 @@ async function resolveAddresses(host: string): Promise<string[]> {
 }
 
 /** Opens the port on an additional address. Returns [] if the server lacks the address or the port is taken there. */
-async function bindIfPossible(host: string, port: number): Promise<BoundSocket[]> {
+async function bindIfPossible(host: string, port: number): Promise<net.BoundSocket[]> {
   try {
     await checkPortIsFree(host, port)
     return bind(host, port)
@@ -65,11 +65,7 @@ async function bindIfPossible(host: string, port: number): Promise<BoundSocket[]
   }
 }
 
-type BoundSocket = Pick<net.BoundSocket, 'fd' | 'close'>
-
-function bind(host: string, port: number): BoundSocket[] {
-  if (net.BoundSocket === undefined) return [bindOnOldNode(host, port)]
-
+function bind(host: string, port: number): net.BoundSocket[] {
   try {
     return Array.from({ length: socketsPerAddress }, () => new net.BoundSocket({ host, port, reusePort: true }))
   } catch (error) {
@@ -77,26 +73,6 @@ function bind(host: string, port: number): BoundSocket[] {
     // Some systems, such as macOS, can't spread a port's connections over several sockets.
     return [new net.BoundSocket({ host, port })]
   }
-}
-
-interface TcpHandle {
-  readonly fd: number
-  bind(host: string, port: number): number
-  bind6(host: string, port: number, flags: number): number
-  close(): void
-}
-
-/** Binds a port without listening, on Node 20 and 22. The internal API is safe to use, as those versions are frozen. */
-function bindOnOldNode(host: string, port: number): BoundSocket {
-  const { binding } = process as unknown as {
-    binding(name: 'tcp_wrap'): { TCP: new (type: number) => TcpHandle; constants: { SERVER: number } }
-  }
-  const { TCP, constants } = binding('tcp_wrap')
-  const handle = new TCP(constants.SERVER)
-  const error = isIPv6(host) ? handle.bind6(host, port, 0) : handle.bind(host, port)
-  if (error !== 0) throw new Error(`bind failed with system error ${error}`)
-
-  return { fd: () => handle.fd, close: () => handle.close() }
 }
 
 /** Checks that a port is free and returns its number. For port 0, the system picks one. Throws if it's taken. */

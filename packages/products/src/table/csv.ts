@@ -27,7 +27,7 @@ function* parseCsv(text: string, separator: string): Generator<string[]> {
   const cellPattern = new RegExp(` *(?:"([^"]*(?:""[^"]*)*)" *${cellEnd}|([^${separator}\\r\\n]*)${cellEnd})`, 'y')
   let row: string[] = []
 
-  for (let rowNumber = 1; cellPattern.lastIndex < text.length || row.length > 0; ) {
+  for (let rowNumber = 1; cellPattern.lastIndex < text.length || row.length > 0;) {
     const [, quoted, quotedEnd, unquoted = '', unquotedEnd] = cellPattern.exec(text) as RegExpExecArray
     const hasUnbalancedQuotes = unquoted.startsWith('"') && unquoted.split('"').length % 2 === 0
     if (hasUnbalancedQuotes) {

@@ -14,7 +14,7 @@ export function registerReservedSkusRoute(app: PublicApp, { queries }: OrderRout
 async function readReservedSkus(queries: OrderRouteDeps['queries']): Promise<string[]> {
   const skus = new Set<string>()
 
-  for (let after: number | null = 0; after !== null; ) {
+  for (let after: number | null = 0; after !== null;) {
     const page: OrderPage = await queries.execute({ state: 'held', after, limit: maxOrdersPerPage })
     for (const { name, quantity } of page.orders.flatMap(({ lines }) => lines)) {
       if (quantity > 0) skus.add(name)

@@ -17,7 +17,7 @@ export function* joinSalesPages(
   const totals = new SalesTotals()
   const size = new PageSize(maxJoinedBytes)
 
-  for (let page = firstPage; ; ) {
+  for (let page = firstPage; ;) {
     const knownCount = totals.sales.length
     totals.add(page)
     size.add([totals.sales.slice(knownCount), page.exchanges, page.extras])

@@ -138,12 +138,8 @@ export function destroyConnection(client: pg.Client): void {
   getSocket(client).destroy()
 }
 
-/**
- * Lists the root certificates that Node.js or the system trusts. Returns undefined before Node.js 22.15, which can't
- * list them. The connection then uses only the certificates of Node.js.
- */
-function readTrustedCertificates(): string[] | undefined {
-  if (tls.getCACertificates === undefined) return undefined
+/** Lists the root certificates that Node.js or the system trusts. */
+function readTrustedCertificates(): string[] {
   return [...new Set([...tls.getCACertificates('default'), ...tls.getCACertificates('system')])]
 }
 

@@ -16,7 +16,7 @@ export function sendAddressToParent(address: string): void {
 
 export function onSocketLine(socket: Socket, onLine: (line: string) => void): void {
   const splitter = new LineSplitter(maxRpcMessageBytes)
-  socket.on('data', chunk => {
+  socket.on('data', (chunk: Buffer) => {
     for (const line of splitter.push(chunk)) onLine(line)
   })
 }

@@ -44,7 +44,7 @@ export async function fetchProductOrders(skus: readonly string[]): Promise<Produ
   await requestConcurrently(skus, async sku => {
     const filter = `product=${encodeURIComponent(sku)}&limit=${maxOrdersPerPage}`
 
-    for (let after: number | null = 0; after !== null; ) {
+    for (let after: number | null = 0; after !== null;) {
       const page: OrderListPage = await apiGet(`/orders?${filter}&after=${after}`)
       for (const order of page.data) if (isPurchaseOf(order, sku)) orders.set(order.number, order)
       after = page.next

@@ -83,7 +83,7 @@ function formatPaidAt({ type, paidAt, replaces }: OrderWithBuyer): string {
 export async function exportOrders(query: OrderListFilter): Promise<void> {
   const ordersByNumber = new Map<number, OrderWithBuyer>()
 
-  for (let cursor: number | null = newestCursor; cursor !== null; ) {
+  for (let cursor: number | null = newestCursor; cursor !== null;) {
     const { data, next } = await fetchOrderPage(query, cursor, maxOrdersPerPage)
     for (const order of data) ordersByNumber.set(order.number, order)
     cursor = next
