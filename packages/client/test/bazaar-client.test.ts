@@ -61,7 +61,9 @@ t.test("the caller's key and token take precedence, and a rejection isn't retrie
 })
 
 t.test('a call that times out throws the last error response', async t => {
-  const { shop } = await startMockShop(t, unavailable)
+  // On a busy machine, a real connection may not deliver its first response before the timeout.
+  const error = { code: 503, reason: 'NO_QUORUM', message: 'nobody leads' }
+  const shop = new BazaarClient('http://127.0.0.1:1', { fetch: async () => Response.json({ error }, { status: 503 }) })
   await t.rejects(shop.findOrder(1, { timeoutMs: 200 }), new BazaarError('NO_QUORUM', 'nobody leads'))
 })
 
