@@ -19,9 +19,9 @@ const polledRoutes = [
 /** The server's time in `GET /store`, which doesn't count as a change. */
 const timePattern = /"now":\d+/
 
-/** Whether `If-None-Match` names this ETag. Only that header is passed on, because our responses have no date. */
+/** Whether `If-None-Match` names this ETag. */
 export function isKnownToClient({ headers }: Pick<FastifyRequest, 'headers'>, etag: string): boolean {
-  return fresh({ 'if-none-match': headers['if-none-match'] }, { getHeader: () => etag })
+  return fresh(headers, { getHeader: name => (name === 'etag' ? etag : undefined) })
 }
 
 /** The ETag depends only on the content, so it's the same on every server. */
