@@ -38,7 +38,7 @@ export function fitsLanguage(text: string, language: string): boolean {
   const letters = findAccentedLetters(text)
   const unborrowed = letters.filter(letter => !borrowedLetters.includes(letter))
 
-  // Ignore borrowed letters only if they make up less than a quarter. More frequent ones belong to the list's own language.
+  // Ignore borrowed letters if over 75% of the letters are others. If not, they belong to the list's own language.
   const relevant = unborrowed.length > letters.length * 0.75 ? unborrowed : letters
 
   // The detector often calls Polish Hungarian.
