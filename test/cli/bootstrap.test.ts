@@ -235,6 +235,10 @@ t.test("if the pinned Node.js doesn't run here, the user's must be new enough", 
 
   writeProjectFile('mocks/node', `#!/bin/sh\nexec "${process.execPath}" "$@"\n`, 0o755)
   t.hasStrict(await runBazaar('up'), { status: 0, stdout: 'ran up\n' })
+
+  writeProjectFile('mocks/node', '#!/bin/sh\necho v18.19.0\n', 0o755)
+  t.hasStrict(await runBazaar('up'), { status: 1, stdout: '' }, 'also once the clone is built')
+  unlinkSync(projectPath('mocks/node'))
 })
 
 t.test('up runs with a small heap limit, and bench does not', async t => {
