@@ -18,6 +18,7 @@ const listCommands = (document: string) => extractCommands(document).map(({ line
 const guideCommands = listCommands('docs/operations/server.md')
   .slice(0, 3)
   .map(line => line.replace('REPOSITORY_URL', 'file:///srv/bazaar.git'))
+const installPrerequisites = guideCommands[0] ?? ''
 const installShop = guideCommands.at(-1) ?? ''
 
 export async function testOwnServer(t: Test, image: BaseImage, directory: string): Promise<void> {
@@ -190,6 +191,7 @@ export async function testOwnServer(t: Test, image: BaseImage, directory: string
     t.strictSame((await waitForBackup('admin')).backups, backups)
 
     await server.replace()
+    await server.runAsRoot(installPrerequisites)
 
     // This provider only gives out a root login, and the owner's token was lost with the old server.
     const { endpoint, bucket, accessKeyId, secretAccessKey } = server.providers.bucket
