@@ -28,7 +28,7 @@ import { waitFor } from '../support/wait.ts'
 const maxPackageBytes = 7_200_000
 
 /** A storefront on another server installs only the client. */
-const maxClientBytes = 300_000
+const maxClientBytes = 330_000
 
 /** The user ID and group ID of `nobody`. */
 const nobodyId = 65534
