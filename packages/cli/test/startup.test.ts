@@ -1,4 +1,6 @@
+import { once } from 'node:events'
 import { mkdirSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
 import { dirname } from 'node:path'
 import { type ProcessStatus, replicaLogPath } from '@bazaar/cluster'
 import { ownerTokenName } from '@bazaar/contract'
@@ -11,7 +13,7 @@ import { tokenCommand } from '../src/commands/token.ts'
 import { buildSignInLink, type ShopLocation } from '../src/sign-in/link-text.ts'
 import { checkBackupOption } from '../src/startup/backup-option.ts'
 import { checkEnvironmentVariables } from '../src/startup/environment.ts'
-import { describeWait } from '../src/startup/progress.ts'
+import { describeWait, fetchNotReadyReason } from '../src/startup/progress.ts'
 
 const url = 'http://127.0.0.1:8080'
 const networkUrl = 'http://192.168.1.5:8080'
@@ -54,6 +56,21 @@ t.test('startup progress names what the shop is waiting for', async t => {
   writeFileSync(logPath, '')
   truncateSync(logPath, 40_000_000)
   t.equal(describe({ state: 'starting' }), 'waiting for order-1 to read the order log (40 MB)')
+})
+
+t.test('startup progress asks the frontend with the request ID that keeps a 503 out of its log', async t => {
+  const requests = []
+  const frontend = createServer((request, response) => {
+    requests.push([request.url, request.headers['x-request-id']])
+    const error = { code: 503, reason: 'NO_QUORUM', message: 'no catalog is ready' }
+    response.writeHead(503, { 'content-type': 'application/json' }).end(JSON.stringify({ error }))
+  })
+  await once(frontend.listen(0, '127.0.0.1'), 'listening')
+  t.teardown(() => frontend.close())
+
+  const reason = await fetchNotReadyReason(`http://127.0.0.1:${frontend.address().port}`)
+  t.equal(reason, 'waiting for the shop: no catalog is ready')
+  t.strictSame(requests, [['/ready', 'readiness-probe']])
 })
 
 t.test("backups can't go into the data directory, even through a link", async t => {

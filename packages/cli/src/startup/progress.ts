@@ -3,15 +3,15 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import {
   connectCluster,
   describeStayingOut,
+  fetchReadiness,
   formatShopCommand,
   getRecoveryAdvice,
   getServiceName,
   type ProcessStatus,
   replicaLogPath,
   type SupervisorStatus,
-  sendProcessRequest,
 } from '@bazaar/cluster'
-import { BazaarError, hasRemoteLeader } from '@bazaar/contract'
+import { hasRemoteLeader } from '@bazaar/contract'
 import { formatErrorForTerminal } from '@bazaar/terminal'
 
 /** A small shop is ready within this time, and prints no progress. */
@@ -97,9 +97,7 @@ function describeStartingProcesses(starting: readonly ProcessStatus[], dataDirec
   return `waiting for ${listNames(replicas)} to read the order log (${Math.round(logBytes / 1e6)} MB)`
 }
 
-async function fetchNotReadyReason(url: string): Promise<string> {
-  const response = await sendProcessRequest(url, '/ready', { timeoutMs: checkIntervalMs }).catch(() => null)
-  const message = BazaarError.from(response?.body)?.message
-
-  return message === undefined ? 'waiting for the frontend to load the shop' : `waiting for the shop: ${message}`
+export async function fetchNotReadyReason(url: string): Promise<string> {
+  const { message } = await fetchReadiness(url, checkIntervalMs)
+  return message === null ? 'waiting for the frontend to load the shop' : `waiting for the shop: ${message}`
 }
