@@ -419,8 +419,16 @@ t.test('a staff note that someone else changed is overwritten only on request', 
   await getRow(ben, 'K-1904').click()
   await getPanel(ben).getByText('Ordered, with 15 minutes to pay').waitFor()
 
-  await callApi('PUT', `/orders/${number}/note`, { text: 'Call first' })
+  // Saving starts by reading the order. Delay that, so the other change comes after Ben types and before he saves.
+  const noteChanged = Promise.withResolvers<void>()
+  await ben.route(`**/orders/${number}`, async route => {
+    await noteChanged.promise
+    await route.continue()
+  })
+
   await getPanel(ben).getByLabel('Staff note').fill('Gift wrap')
+  await callApi('PUT', `/orders/${number}/note`, { text: 'Call first' })
+  noteChanged.resolve()
   await getPanel(ben).getByText('Someone else changed this note to “Call first”.').waitFor()
   t.hasStrict(await callApi('GET', `/orders/${number}`), { note: 'Call first' })
 
