@@ -7,7 +7,7 @@ t.test('the logs tell who died, who was elected, and when the old leader had cau
   await shop.up()
   const oldLeader = await shop.waitForLeader()
   await shop.runOrThrow('kill', 'leader')
-  await shop.request('POST', '/orders', { name: 'Tux', quantity: 1 }, { 'x-request-id': 'an-order' })
+  await shop.requestOrThrow('POST', '/orders', { name: 'Tux', quantity: 1 }, { 'x-request-id': 'an-order' })
   const newLeader = await shop.waitForLeader()
   await waitFor('the old leader has caught up', () => /SIGKILL.*caught up/s.test(shop.readLog(oldLeader)))
 

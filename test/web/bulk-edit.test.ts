@@ -126,6 +126,10 @@ t.test("a colleague's edits stay, and the products that they combined are named"
 t.test('a product that a colleague has regrouped is neither archived nor still selected', async t => {
   await putListings([withSizes('bowl', ['bowl-s', 'bowl-l'])])
   await addSkus(['bowl-s', 'bowl-l', 'lid'])
+
+  // The page loads the listings several times, and a late request mustn't reveal the change.
+  const { text: body } = await shop.request('GET', '/listings?custom=true')
+  await page.route('**/listings?custom=*', route => route.fulfill({ contentType: 'application/json', body }))
   await search('bowl')
   await page.getByLabel('Select bowl', { exact: true }).check()
 

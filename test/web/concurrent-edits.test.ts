@@ -176,7 +176,11 @@ t.test(
       await openView(page, 'Products')
       await page.getByRole('link', { name: 'Count', exact: true }).click()
       await page.getByLabel(`Count of ${title}`, { exact: true }).fill(String(units))
+
+      // Leaving the field looks up the stock that the count is compared with.
+      const lookup = page.waitForResponse(/\/products\/[^/]+$/)
       await page.getByLabel(`Count of ${title}`, { exact: true }).press('Tab')
+      await lookup
     }
 
     await enterCount(ben, 'Fox shirt, green, L', onShelf - 3)
@@ -411,6 +415,7 @@ t.test('canceling a paid order shows how much to refund', async t => {
   await getPanel(ben).getByRole('button', { name: 'Refund €25.00' }).click()
   await getDialog(ben).getByRole('button', { name: 'Record €25.00 refund' }).click()
   await getRow(ben, 'K-1003').getByText('Refunded').waitFor()
+  await getDialog(ben).waitFor({ state: 'detached' })
 })
 
 t.test('a staff note that someone else changed is overwritten only on request', async t => {
