@@ -424,7 +424,7 @@ t.test('a staff note that someone else changed is overwritten only on request', 
   await getRow(ben, 'K-1904').click()
   await getPanel(ben).getByText('Ordered, with 15 minutes to pay').waitFor()
 
-  // Saving starts by reading the order. Delay that, so the other change comes after Ben types and before he saves.
+  // A second after Ben types, the page reads the order and saves his note. Delay that read until the other change.
   const noteChanged = Promise.withResolvers<void>()
   await ben.route(`**/orders/${number}`, async route => {
     await noteChanged.promise
@@ -436,6 +436,13 @@ t.test('a staff note that someone else changed is overwritten only on request', 
   noteChanged.resolve()
   await getPanel(ben).getByText('Someone else changed this note to “Call first”.').waitFor()
   t.hasStrict(await callApi('GET', `/orders/${number}`), { note: 'Call first' })
+
+  // A search brings a third note into the page, but Ben has agreed to replace only the one in the warning.
+  await callApi('PUT', `/orders/${number}/note`, { text: 'Call after six' })
+  await Promise.all([ben.waitForResponse('**/orders?search=k-1904*'), search(ben, 'k-1904')])
+  await getPanel(ben).getByRole('button', { name: 'Save my note' }).click()
+  await getPanel(ben).getByText('Someone else changed this note to “Call after six”.').waitFor()
+  t.hasStrict(await callApi('GET', `/orders/${number}`), { note: 'Call after six' })
 
   await getPanel(ben).getByRole('button', { name: 'Save my note' }).click()
   await getPanel(ben).getByText('Saved', { exact: true }).waitFor()

@@ -85,14 +85,22 @@ function StaffNote({ order }: { order: OrderWithBuyer }) {
   const [draft, setDraft] = useState<string | null>(null)
   const [isSaved, setSaved] = useState(false)
   const [error, setError] = useState<ApiRequestError | null>(null)
-  const edit = useRef({ unsavedText: null as string | null, baseText: note, saving: Promise.resolve() }).current
+  const edit = useRef({
+    unsavedText: null as string | null,
+    baseText: note,
+    /** The other person's note, as the warning quotes it. */
+    conflictingText: null as string | null,
+    saving: Promise.resolve(),
+  }).current
 
   const saveNow = async () => {
     const text = edit.unsavedText
     if (text === null) return
 
     const { note: latestText = '' } = await loadOrder(number)
-    if (latestText !== edit.baseText && latestText !== text) {
+    const hasConflict = latestText !== edit.baseText && latestText !== text
+    edit.conflictingText = hasConflict ? latestText : null
+    if (hasConflict) {
       const message = t('Someone else changed this note to “{text}”. Yours isn’t saved.', { text: latestText })
       throw new ApiRequestError('NOTE_CHANGED', message)
     }
@@ -108,6 +116,8 @@ function StaffNote({ order }: { order: OrderWithBuyer }) {
   }
 
   useEffect(() => {
+    if (draft === null) return
+
     const timer = setTimeout(save, noteSaveDelayMs)
     return () => clearTimeout(timer)
   }, [draft])
@@ -122,8 +132,13 @@ function StaffNote({ order }: { order: OrderWithBuyer }) {
     setSaved(false)
   }
 
+  // Clicking "Save my note" also leaves the field. Saving then could change the warning in the middle of the click.
+  const handleBlur = () => {
+    if (edit.conflictingText === null) save()
+  }
+
   const overwrite = () => {
-    edit.baseText = note
+    edit.baseText = edit.conflictingText ?? edit.baseText
     save()
   }
 
@@ -136,7 +151,7 @@ function StaffNote({ order }: { order: OrderWithBuyer }) {
           placeholder={t('Customers can’t see this')}
           value={draft ?? note}
           onInput={event => type(event.currentTarget.value)}
-          onBlur={() => save()}
+          onBlur={handleBlur}
         />
       </Field>
       <small class="note-status" role="status">
