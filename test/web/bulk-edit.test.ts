@@ -127,8 +127,8 @@ t.test('a product that a colleague has regrouped is neither archived nor still s
   await putListings([withSizes('bowl', ['bowl-s', 'bowl-l'])])
   await addSkus(['bowl-s', 'bowl-l', 'lid'])
 
-  // The page loads the listings several times, and a late request mustn't reveal the change.
-  const { text: body } = await shop.request('GET', '/listings?custom=true')
+  // Serve the old listings, so a late request can't show the regrouping before the click.
+  const { text: body } = await shop.request('GET', '/listings?custom=true&limit=250')
   await page.route('**/listings?custom=*', route => route.fulfill({ contentType: 'application/json', body }))
   await search('bowl')
   await page.getByLabel('Select bowl', { exact: true }).check()
