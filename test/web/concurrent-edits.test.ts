@@ -3,7 +3,7 @@ import type { OrderDetails } from '@bazaar/contract'
 import { getSystemTimeZone, toLocalDate } from '@bazaar/contract/util/days'
 import type { Page } from 'playwright-core'
 import t from 'tap'
-import { browserErrors, launchBrowser, openPage } from '../support/browser.ts'
+import { browserErrors, launchBrowser, openPage, pressButton } from '../support/browser.ts'
 import { createTempDirectory } from '../support/temp-directory.ts'
 import { useMiddayTimeZone } from '../support/time-zone.ts'
 import { waitFor } from '../support/wait.ts'
@@ -424,7 +424,7 @@ t.test('a staff note that someone else changed is overwritten only on request', 
   await getRow(ben, 'K-1904').click()
   await getPanel(ben).getByText('Ordered, with 15 minutes to pay').waitFor()
 
-  // A second after Ben types, the page reads the order and saves his note. Delay that read until the other change.
+  // Before it saves Ben's note, the page reads the order. Delay that until someone else has changed the note.
   const noteChanged = Promise.withResolvers<void>()
   await ben.route(`**/orders/${number}`, async route => {
     await noteChanged.promise
@@ -437,14 +437,25 @@ t.test('a staff note that someone else changed is overwritten only on request', 
   await getPanel(ben).getByText('Someone else changed this note to “Call first”.').waitFor()
   t.hasStrict(await callApi('GET', `/orders/${number}`), { note: 'Call first' })
 
-  // A search brings a third note into the page, but Ben has agreed to replace only the one in the warning.
-  await callApi('PUT', `/orders/${number}/note`, { text: 'Call after six' })
+  // Pressing the button blurs the field. The save on blur finds a newer note before the click ends.
+  const saveButton = getPanel(ben).getByRole('button', { name: 'Save my note' })
+  await callApi('PUT', `/orders/${number}/note`, { text: 'Call at noon' })
+  await saveButton.hover()
+  await ben.mouse.down()
+  await getPanel(ben).getByText('Someone else changed this note to “Call at noon”.').waitFor()
+  await ben.mouse.up()
+  await ben.mouse.move(0, 0)
   await Promise.all([ben.waitForResponse('**/orders?search=k-1904*'), search(ben, 'k-1904')])
-  await getPanel(ben).getByRole('button', { name: 'Save my note' }).click()
-  await getPanel(ben).getByText('Someone else changed this note to “Call after six”.').waitFor()
-  t.hasStrict(await callApi('GET', `/orders/${number}`), { note: 'Call after six' })
+  t.hasStrict(await callApi('GET', `/orders/${number}`), { note: 'Call at noon' })
 
-  await getPanel(ben).getByRole('button', { name: 'Save my note' }).click()
+  // The note changes again and a search loads it, but Ben agrees to replace only the one in the warning.
+  await callApi('PUT', `/orders/${number}/note`, { text: 'Call at dusk' })
+  await Promise.all([ben.waitForResponse('**/orders?search=K-1904*'), search(ben, 'K-1904')])
+  await pressButton(saveButton)
+  await getPanel(ben).getByText('Someone else changed this note to “Call at dusk”.').waitFor()
+  t.hasStrict(await callApi('GET', `/orders/${number}`), { note: 'Call at dusk' })
+
+  await saveButton.click()
   await getPanel(ben).getByText('Saved', { exact: true }).waitFor()
   t.hasStrict(await callApi('GET', `/orders/${number}`), { note: 'Gift wrap' })
 })

@@ -132,11 +132,6 @@ function StaffNote({ order }: { order: OrderWithBuyer }) {
     setSaved(false)
   }
 
-  // Clicking "Save my note" also leaves the field. Saving then could change the warning in the middle of the click.
-  const handleBlur = () => {
-    if (edit.conflictingText === null) save()
-  }
-
   const overwrite = () => {
     edit.baseText = edit.conflictingText ?? edit.baseText
     save()
@@ -151,14 +146,15 @@ function StaffNote({ order }: { order: OrderWithBuyer }) {
           placeholder={t('Customers can’t see this')}
           value={draft ?? note}
           onInput={event => type(event.currentTarget.value)}
-          onBlur={handleBlur}
+          onBlur={() => save()}
         />
       </Field>
       <small class="note-status" role="status">
         {isSaved && t('Saved')}
       </small>
       <ActionError error={error} />
-      {error && <Button onClick={overwrite} label={t('Save my note')} />}
+      {/* A new warning gets a new button, so a click that began under the old warning does nothing. */}
+      {error && <Button key={error.message} onClick={overwrite} label={t('Save my note')} />}
     </>
   )
 }
