@@ -444,11 +444,13 @@ t.test('a staff note that someone else changed is overwritten only on request', 
   await ben.mouse.down()
   await getPanel(ben).getByText('Someone else changed this note to “Call at noon”.').waitFor()
   await ben.mouse.up()
+
+  // Move away from the new button, which the click guard disables. The search gives a wrong save time to arrive.
   await ben.mouse.move(0, 0)
   await Promise.all([ben.waitForResponse('**/orders?search=k-1904*'), search(ben, 'k-1904')])
   t.hasStrict(await callApi('GET', `/orders/${number}`), { note: 'Call at noon' })
 
-  // The note changes again and a search loads it, but Ben agrees to replace only the one in the warning.
+  // A search loads a newer note. The button may replace only the note that the warning quotes.
   await callApi('PUT', `/orders/${number}/note`, { text: 'Call at dusk' })
   await Promise.all([ben.waitForResponse('**/orders?search=K-1904*'), search(ben, 'K-1904')])
   await pressButton(saveButton)

@@ -153,8 +153,8 @@ function StaffNote({ order }: { order: OrderWithBuyer }) {
         {isSaved && t('Saved')}
       </small>
       <ActionError error={error} />
-      {/* A new warning gets a new button, so a click that began under the old warning does nothing. */}
-      {error && <Button key={error.message} onClick={overwrite} label={t('Save my note')} />}
+      {/* Each conflicting note gets a new button, so a click that began under an older warning does nothing. */}
+      {error && <Button key={edit.conflictingText} onClick={overwrite} label={t('Save my note')} />}
     </>
   )
 }
