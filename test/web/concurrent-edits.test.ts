@@ -445,7 +445,7 @@ t.test('a staff note that someone else changed is overwritten only on request', 
   await getPanel(ben).getByText('Someone else changed this note to “Call at noon”.').waitFor()
   await ben.mouse.up()
 
-  // Move away from the new button, which the click guard disables. The search gives a wrong save time to arrive.
+  // Move off the new button, which the click guard disables. An unwanted save would finish during the search.
   await ben.mouse.move(0, 0)
   await Promise.all([ben.waitForResponse('**/orders?search=k-1904*'), search(ben, 'k-1904')])
   t.hasStrict(await callApi('GET', `/orders/${number}`), { note: 'Call at noon' })
