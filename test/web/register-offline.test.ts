@@ -214,7 +214,7 @@ for (const [name, width, height] of [
 
     await getSaleBar(page).click()
     await click(page, `€116.00, change the price of ${name}`)
-    for (const price of ['50000000.00', '110']) {
+    for (const price of ['500000000.00', '110']) {
       await page.getByLabel('Price per item').fill(price)
       await click(page, 'Set price')
       if (price !== '110') await page.getByText('The highest price is').waitFor()

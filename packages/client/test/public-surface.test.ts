@@ -23,5 +23,5 @@ t.test("the client guide's table has every method, and no other", async t => {
 })
 
 t.test('the limits are values', async t => {
-  t.strictSame([quantityMax, priceMax, nameLengthMax], [1_000_000, 1_000_000, 255])
+  t.strictSame([quantityMax, priceMax, nameLengthMax], [1_000_000, 99_999_999, 255])
 })

@@ -1,6 +1,5 @@
 import {
   BazaarError,
-  getMaxPrice,
   getMaxRefundDecimals,
   isDateOrTimestamp,
   member,
@@ -31,24 +30,15 @@ export function parseOrderNumberParam(text: string): number {
   throw new BazaarError('INVALID', `number must be ${rule}, got ${quoteExcerpt(text)}`)
 }
 
-/** Checks a price, or a discount if it's negative, against the limits of a currency with this many decimals. */
-export function validatePrice(price: number, decimals: number, field = 'price'): void {
-  const max = getMaxPrice(decimals)
-  if (Math.abs(price) > max) {
-    throw new BazaarError('INVALID', `${field} must be ${price < 0 ? -max : 0}..${max}, got ${price}`)
-  }
-
-  validateDecimals(price, decimals, field)
+/** Checks an amount against a currency with this many decimals. The schemas check its range. */
+export function validatePrice(amount: number, decimals: number, field = 'price'): void {
+  if (Number(amount.toFixed(decimals)) === amount) return
+  throw new BazaarError('INVALID', `${field} must have at most ${decimals} decimals, got ${amount}`)
 }
 
 export function validateRefundAmount(amount: number, currency: string, field: string): void {
   // Most changes to an order refund nothing, and looking up a currency is slow.
-  if (amount !== 0) validateDecimals(amount, getMaxRefundDecimals(currency), field)
-}
-
-function validateDecimals(amount: number, decimals: number, field: string): void {
-  if (Number(amount.toFixed(decimals)) === amount) return
-  throw new BazaarError('INVALID', `${field} must have at most ${decimals} decimals, got ${amount}`)
+  if (amount !== 0) validatePrice(amount, getMaxRefundDecimals(currency), field)
 }
 
 /** Validates `from` and `to` as dates or timestamps. A missing parameter is also missing from the result. */

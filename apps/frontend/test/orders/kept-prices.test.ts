@@ -29,7 +29,7 @@ t.test("a cart with keepPrices is charged its own prices, and the product's pric
 
 t.test('a kept price must be there, and be one that the currency allows', async t => {
   const order = await setUpShop(t)
-  for (const lines of [[kite()], [kite(1.005)], [kite(-1)], [kite(99_999_999)], [kite(1), kite(2)]]) {
+  for (const lines of [[kite()], [kite(1.005)], [kite(-1)], [kite(100_000_000)], [kite(1), kite(2)]]) {
     t.hasStrict(await order(keep(...lines)), { reason: 'INVALID' }, JSON.stringify(lines))
   }
 })

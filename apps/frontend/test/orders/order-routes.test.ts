@@ -467,8 +467,9 @@ tap.test('prices are limited to the decimals of the currency, and names to the m
   const { owner } = await setUpShop(t)
   for (const [price, status] of [
     [0.1, 200],
-    [1_000_000, 200],
-    [1_000_001, 400],
+    [1_150_000.5, 200],
+    [99_999_999, 200],
+    [99_999_999.01, 400],
     [19.99, 200],
     [19.999, 400],
     [0.1 + 0.2, 200],

@@ -1,7 +1,7 @@
 /** The schemas that orders and products share. */
 
 import Type, { type TObjectOptions, type TProperties } from 'typebox'
-import { maxNameLength, maxQuantity, maxWholePrice, namePattern } from './limits.ts'
+import { maxNameLength, maxPrice, maxQuantity, namePattern } from './limits.ts'
 
 export const strictObject = <Properties extends TProperties>(properties: Properties, options?: TObjectOptions) =>
   Type.Object(properties, { ...options, additionalProperties: false })
@@ -14,8 +14,8 @@ export const Name = Type.String({
 
 export const Quantity = Type.Integer({ minimum: 1, maximum: maxQuantity })
 
-/** A price in the shop's currency, such as 25.99. The frontend applies the currency's own limit, `getMaxPrice`. */
-export const Price = Type.Number({ minimum: 0, maximum: maxWholePrice, examples: [25.99], isAmount: true })
+/** A price in the shop's currency, such as 25.99. The frontend checks the currency's decimals. */
+export const Price = Type.Number({ minimum: 0, maximum: maxPrice, examples: [25.99], isAmount: true })
 
 /** A price that is compared with a stored one. It isn't snapped, since the stored one may have the same error. */
-export const RawPrice = Type.Number({ minimum: 0, maximum: maxWholePrice, examples: [25.99] })
+export const RawPrice = Type.Number({ minimum: 0, maximum: maxPrice, examples: [25.99] })

@@ -2,14 +2,8 @@
 
 /** The largest quantity, price, and name that the API accepts. They keep every request and log line small. */
 export const maxQuantity = 1_000_000
-export const maxDecimalPrice = 1_000_000
+export const maxPrice = 99_999_999
 export const maxNameLength = 255
-
-/** Replaces `maxDecimalPrice` in currencies without decimals, such as the dong. */
-export const maxWholePrice = 99_999_999
-
-/** The highest price in a currency with this many decimals. */
-export const getMaxPrice = (decimals: number): number => (decimals === 0 ? maxWholePrice : maxDecimalPrice)
 
 /** Names have no control characters and no lone surrogates, which UTF-8 can't encode. */
 export const namePattern = `^[^\\p{Cc}\\p{Cs}]{1,${maxNameLength}}$`

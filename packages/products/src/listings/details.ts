@@ -1,5 +1,5 @@
 import type { ListingDelivery } from '@bazaar/contract'
-import { getMaxPrice } from '@bazaar/contract/api/limits'
+import { maxPrice } from '@bazaar/contract/api/limits'
 import { decodeHtmlEntities } from '@bazaar/contract/rules/html-entities'
 import { exampleLaunchTime, parseLaunchTime } from '@bazaar/contract/store/launch-time'
 import {
@@ -18,7 +18,6 @@ import {
   decodeWooCommerceCommas,
   decodeWooCommerceLines,
   isNoOrZero,
-  parseWholeNumber,
   toMultiline,
   toSingleLine,
   yesPattern,
@@ -186,15 +185,20 @@ export class DetailsReader {
     const isWooCommerce = this.#table.format === 'woocommerce'
     const row = (!isWooCommerce && group.rows.find(row => row.get('position') !== '')) || group.head
     const text = row.get('position')
-    const position = text === '' ? 0 : parseWholeNumber(text)
+    const position = text === '' ? 0 : this.#parsePosition(text)
     if (isWooCommerce && position === 0) return undefined
-    if (position >= 0 && position <= maxListingPosition) return position
+    if (Math.abs(position) <= maxListingPosition) return position
 
-    const label = phrase("position ignored because it isn't a whole number from 0 to {max}", {
-      max: maxListingPosition,
-    })
+    const label = phrase("position ignored because it isn't a number from -{max} to {max}", { max: maxListingPosition })
     this.#remarks.add(label, row, text)
     return undefined
+  }
+
+  /** Arranging the store gives positions such as 1.125. In a file that Bazaar didn't write, that means 1125. */
+  #parsePosition(text: string): number {
+    const { format, isThirdPartyExport, exportDecimalSeparator } = this.#table
+    const isFraction = (format === 'bazaar' || isThirdPartyExport) && text.at(-4) === exportDecimalSeparator
+    return parseAmount(text, null)?.value ?? Number(text.replace(/[.,](?=\d{3}$)/, isFraction ? '.' : ''))
   }
 
   /** Ignoring a time that can't be read would put the product on sale early. */
@@ -222,7 +226,7 @@ export class DetailsReader {
     // `parseAmount` finds 1.250 ambiguous. In a currency with three decimals, it's a fraction.
     const amount = parseAmount(this.#decimals === 3 ? text.replace(/^\d+[.,]\d{3}$/, '$&0') : text, null)
     const value = text === '' ? 0 : (amount?.value ?? Number.NaN)
-    const isInRange = value >= 0 && value <= getMaxPrice(this.#decimals)
+    const isInRange = value >= 0 && value <= maxPrice
     if (isInRange && Number(value.toFixed(this.#decimals)) === value) return value
 
     this.#remarks.add(phrase("extra shipping ignored because it isn't a valid price"), row, text)

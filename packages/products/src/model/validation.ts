@@ -1,4 +1,4 @@
-import { getMaxPrice, maxNameLength, maxProducts, maxQuantity, namePattern } from '@bazaar/contract/api/limits'
+import { maxNameLength, maxPrice, maxProducts, maxQuantity, namePattern } from '@bazaar/contract/api/limits'
 import { isRelativePath, normalizeProductName, unsafeCharacterPattern } from '@bazaar/contract/rules/product-name'
 import { takeCharacters } from '@bazaar/contract/util/text'
 import { fieldLabels, phrase } from './phrase.ts'
@@ -161,11 +161,10 @@ const decimalsLabels = [
 function checkPrice(price: unknown, decimals: number): string | null {
   if (price === undefined) return phrase('the {field} is missing', { field: fieldLabels.price })
 
-  const max = getMaxPrice(decimals)
-
   // The `toFixed` comparison rejects a price with more decimals than the currency has.
-  const isValid = typeof price === 'number' && price >= 0 && price <= max && Number(price.toFixed(decimals)) === price
-  const values = { max, decimals: decimalsLabels[decimals], got: quoteValue(price) }
+  const isValid =
+    typeof price === 'number' && price >= 0 && price <= maxPrice && Number(price.toFixed(decimals)) === price
+  const values = { max: maxPrice, decimals: decimalsLabels[decimals], got: quoteValue(price) }
   return isValid ? null : phrase('the price must be a number from 0 to {max} with {decimals}, got {got}', values)
 }
 

@@ -1,6 +1,6 @@
 import { maxProducts } from '@bazaar/contract/api/limits'
 import { decodeHtmlEntities } from '@bazaar/contract/rules/html-entities'
-import { parseAmount } from '../model/amount.ts'
+import { type DecimalSeparator, parseAmount } from '../model/amount.ts'
 import {
   decodeWooCommerceCommas,
   decodeWooCommerceLines,
@@ -59,6 +59,8 @@ export interface ProductTable extends HeaderMapping {
   hasExportIds: boolean
   /** True if Bazaar exported the file for Shopify or WooCommerce. */
   isThirdPartyExport: boolean
+  /** The decimal separator that Bazaar's exports have if their cells are separated as in this file. */
+  exportDecimalSeparator: DecimalSeparator
   /** True if the table has quantities but no prices. */
   isStockCount: boolean
   /** Whether only the words in its heading say which column has the stock. */
@@ -173,7 +175,8 @@ function searchSheets(
           const header = { index, cells, columns, isEscaped: isFromWooCommerce && !isThirdPartyExport }
           const rows = iterateRows(isComplete ? { ...sheet, rows: () => inspected.topRows } : sheet, header)
           const outsideNotes = [...noteSkusAboveHeader(sheet, header, topRows), ...noteOtherSheets(sheets, sheet)]
-          const origin = { isFromWooCommerce, hasExportIds, isThirdPartyExport }
+          const exportDecimalSeparator: DecimalSeparator = sheet.separator === ';' ? ',' : '.'
+          const origin = { isFromWooCommerce, hasExportIds, isThirdPartyExport, exportDecimalSeparator }
           return { ...mapping, ...origin, ...stock, headers: cells, dataRows: allRows, fileColumns, outsideNotes, rows }
         }
 

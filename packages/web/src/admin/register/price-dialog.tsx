@@ -1,7 +1,7 @@
-import { getMaxPrice } from '@bazaar/contract/api/limits'
+import { maxPrice } from '@bazaar/contract/api/limits'
 import { ApiRequestError } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
-import { formatCurrency, formatPlainAmount, getShopDecimals } from '../state/format.ts'
+import { formatCurrency, formatPlainAmount } from '../state/format.ts'
 import { getProductTitle } from '../state/product-state.ts'
 import { Button } from '../ui/button.tsx'
 import { Dialog, DialogActions } from '../ui/dialog.tsx'
@@ -45,7 +45,6 @@ export function PriceDialog({ line: { name, price, usualPrice }, onClose }: { li
 /** The shop sees the price only after the money is taken, so its limit is checked here. */
 function parseSalePrice(text: string): number {
   const price = requireValidNumber(parsePriceInput(text))
-  const maxPrice = getMaxPrice(getShopDecimals())
   if (price <= maxPrice) return price
 
   throw new ApiRequestError('INVALID', t('The highest price is {price}.', { price: formatCurrency(maxPrice) }))

@@ -178,7 +178,7 @@ export class Checkout {
 
     // A product can be named in several ways, which must all count as one.
     const items = lines.map((line, index) => this.#toItem(products[index]?.name ?? line.name, line))
-    const shipping = chooseShipping(account.settings.delivery, items, request, account.currency)
+    const shipping = chooseShipping(account.settings.delivery, items, request)
 
     const ticket = limits.admit({
       id,
@@ -327,7 +327,10 @@ export class Checkout {
       const message = `the total is below Stripe's minimum; add something to your cart. ${error.detail}`
       return new BazaarError('INVALID', message, { cause: 'minimum-total' })
     }
-    if (error.stripeCode === 'amount_too_large') {
+
+    // Stripe rejects a single price above its maximum before it adds up the total.
+    const isPriceTooLarge = error.stripeCode === 'parameter_invalid_integer' && /amount\]?$/.test(error.parameter)
+    if (error.stripeCode === 'amount_too_large' || isPriceTooLarge) {
       const message = `the total is above Stripe's maximum; split your order. ${error.detail}`
       return new BazaarError('INVALID', message, { cause: 'maximum-total' })
     }

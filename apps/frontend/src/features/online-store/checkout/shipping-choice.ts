@@ -4,11 +4,9 @@ import {
   type DeliveryOption,
   findDeliveryOption,
   getCartDelivery,
-  getCurrencyDecimals,
-  getMaxPrice,
   isPickupMethod,
   listDeliveryOptions,
-  maxDecimalPrice,
+  maxPrice,
   type ShippingMethod,
 } from '@bazaar/contract'
 import type { SessionRequest } from '../stripe/types.ts'
@@ -32,7 +30,6 @@ export function chooseShipping(
   methods: readonly ShippingMethod[],
   lines: readonly DeliveryLine[],
   choice: ShippingChoice,
-  currency = '',
 ): Shipping | null {
   const { delivery, deliveryIndex, country } = choice
   const need = getCartDelivery(lines)
@@ -46,7 +43,7 @@ export function chooseShipping(
 
   const option = isChosen ? findDeliveryOption(options, delivery, deliveryIndex) : defaultOption
   if (option === undefined) throw explainMissingOption(options, need === 'pickup', choice)
-  assertChargeable(option.price, currency)
+  assertChargeable(option.price)
 
   // Stripe then accepts only an address in the country that the price is for.
   const countries = country === undefined || isPickupMethod(option) ? option.countries : [country]
@@ -54,14 +51,10 @@ export function chooseShipping(
 }
 
 /** Shipping is charged per item, so it can add up to more than any price may be. */
-function assertChargeable(price: number, currency: string): void {
-  // No currency has a lower limit, and looking up a currency is slow.
-  if (price <= maxDecimalPrice) return
+function assertChargeable(price: number): void {
+  if (price <= maxPrice) return
 
-  const max = getMaxPrice(getCurrencyDecimals(currency) ?? 0)
-  if (price <= max) return
-
-  const message = `shipping costs ${price}, which is above the maximum of ${max}; split your order`
+  const message = `shipping costs ${price}, which is above the maximum of ${maxPrice}; split your order`
   throw new BazaarError('INVALID', message, { cause: 'maximum-total' })
 }
 

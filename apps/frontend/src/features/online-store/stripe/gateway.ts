@@ -314,7 +314,7 @@ function toStripeError(cause: unknown): StripeError {
 
   // A rate limit can also come as a 400, which would pass for a final rejection.
   const status = cause instanceof Stripe.errors.StripeRateLimitError ? 429 : (cause.statusCode ?? null)
-  return new StripeError(status, code, detail)
+  return new StripeError(status, code, detail, cause.param)
 }
 
 /** A 409 means that Stripe is still working on this key, as for a server that has crashed since. */

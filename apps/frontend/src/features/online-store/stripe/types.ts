@@ -130,14 +130,17 @@ export class StripeError extends BazaarError {
   readonly stripeCode: string
   /** Stripe's own explanation. */
   readonly detail: string
+  /** The request's parameter that Stripe objects to, or ''. */
+  readonly parameter: string
   /** Whether Stripe may have carried out the request, or may still do so. */
   override readonly isOutcomeUnknown: boolean
 
-  constructor(status: number | null, stripeCode: string, detail: string) {
+  constructor(status: number | null, stripeCode: string, detail: string, parameter = '') {
     super('PAYMENT_DOWN', status === null ? `Stripe isn't responding: ${detail}` : `Stripe says: ${detail}`)
     this.status = status
     this.stripeCode = stripeCode
     this.detail = detail
+    this.parameter = parameter
     this.isOutcomeUnknown = status === null || status >= 500
   }
 

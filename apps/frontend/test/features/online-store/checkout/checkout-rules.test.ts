@@ -18,15 +18,13 @@ const shirt: DeliveryLine = { quantity: 2, delivery: 'ship' }
 const ticket: DeliveryLine = { quantity: 5, delivery: 'none' }
 const drum: DeliveryLine = { quantity: 1, delivery: 'pickup' }
 
-t.test('shipping above the highest price in the currency is the fault of the cart', async t => {
-  const getPrice = (extraShipping: number, currency: string) =>
-    chooseShipping([{ title: 'Freight', countries: ['VN'], price: 0 }], [{ ...shirt, extraShipping }], {}, currency)
-      ?.price
+t.test('shipping above the highest price is the fault of the cart', async t => {
+  const getPrice = (extraShipping: number) =>
+    chooseShipping([{ title: 'Freight', countries: ['VN'], price: 0 }], [{ ...shirt, extraShipping }], {})?.price
   const error = { reason: 'INVALID', details: { cause: 'maximum-total' } }
 
-  t.equal(getPrice(40_000_000, 'VND'), 80_000_000)
-  t.throws(() => getPrice(60_000_000, 'VND'), error)
-  t.throws(() => getPrice(600_000, 'EUR'), error)
+  t.equal(getPrice(40_000_000), 80_000_000)
+  t.throws(() => getPrice(60_000_000), error)
 })
 
 t.test('of two methods with one title, the one that the buyer chose is charged', async t => {

@@ -167,10 +167,17 @@ t.test("nothing is reserved for a cart that can't be sold", async t => {
 })
 
 t.test("the reservation is canceled if its session can't be opened", async t => {
-  const rejectSession = (code: string) => ({ stripe: { createSession: failWith(new StripeError(400, code, '')) } })
+  const rejectSession = (code: string, parameter = '') => ({
+    stripe: { createSession: failWith(new StripeError(400, code, '', parameter)) },
+  })
   const cases: [Overrides, error: object][] = [
     [rejectSession('amount_too_small'), { details: { cause: 'minimum-total' } }],
     [rejectSession('amount_too_large'), { details: { cause: 'maximum-total' } }],
+    [
+      rejectSession('parameter_invalid_integer', 'line_items[0][price_data][unit_amount]'),
+      { details: { cause: 'maximum-total' } },
+    ],
+    [rejectSession('parameter_invalid_integer', 'expires_at'), { message: "can't take payments" }],
     [rejectSession('other'), { message: "can't take payments" }],
     [{ deps: { positions: { hasNewDataLoss: async () => true } } }, { reason: 'PAYMENT_DOWN' }],
   ]
