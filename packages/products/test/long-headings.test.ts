@@ -194,7 +194,8 @@ t.test('a count is proposed even if its heading resembles one that counts nothin
 
 t.test("a heading with a unit is a pack's size, unless it's chosen as the stock", async t => {
   for (const heading of split(`Quantity (ml)|Menge (g)|MENGE (G)|Quantité (litres)|Cantidad (gramos)|Qty [fl oz]|Stock (kg)
-    |Quantity (ml per bottle)|Menge (in m)|Quantità (metri)|Quantité (mètres)|Quantity (100g)|Aantal (kilo)|Qty (in)`)) {
+    |Quantity (ml per bottle)|Menge (in m)|Quantità (metri)|Quantité (mètres)|Quantity (100g)|Aantal (kilo)|Qty (in)
+    |Menge (g pro Glas)|Quantity (Square Yard)|Quantity (500 ml cans)|Menge (Inhalt L)|Qty (Net Weight G)`)) {
     t.strictSame((await read(`Name;Price;${heading}\nOil;9;250`)).products, [{ name: 'Oil', price: 9 }], heading)
     for (const stock of ['Stock', 'Current stock']) {
       t.equal((await read(`Name;Price;${heading};${stock}\nOil;9;250;4`)).products[0].quantity, 4, stock)
@@ -207,7 +208,8 @@ t.test("a heading with a unit is a pack's size, unless it's chosen as the stock"
     await t.rejects(read(`SKU;${heading}\nOIL;250`, { allowStockCount: true }), /no quantity column/, heading)
   }
   for (const heading of split(`Quantity (pcs)|Menge (Stück)|Stock (in store)|In stock|Quantité (à l'unité)
-    |Stock (l’entrepôt)|Quantity (e.g. 5)|Stock (9 a.m.)|Stock (9A.M.)|Qty (U.O.M.)|Qty (U/M)`)) {
+    |Stock (l’entrepôt)|Quantity (e.g. 5)|Stock (9 a.m.)|Stock (9A.M.)|Qty (U.O.M.)|Qty (U/M)
+    |Stock (Mill Yard)|Bestand (Lager G)|Stock (Pound Lane)|stock [yard 2]|Bestand (Büro M)`)) {
     t.equal((await read(`Name;Price;${heading}\nPin;2;40`)).products[0].quantity, 40, heading)
   }
 })

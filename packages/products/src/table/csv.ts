@@ -20,21 +20,29 @@ export function createCsvSheets(text: string): Sheet[] {
 }
 
 /**
- * Parses CSV row by row and trims each value. A quote inside a value (`5" pipe`) is kept. Throws on unbalanced ones.
+ * Parses CSV row by row and trims each value. A quote inside a value (`5" pipe`) is kept, even if a quoted value
+ * doesn't double it. Throws if such a value doesn't end on its line.
  */
 function* parseCsv(text: string, separator: string): Generator<string[]> {
   const cellEnd = `(${separator === '|' ? '\\|' : separator}|\\r\\n|\\n|\\r|$)`
   const cellPattern = new RegExp(` *(?:"([^"]*(?:""[^"]*)*)" *${cellEnd}|([^${separator}\\r\\n]*)${cellEnd})`, 'y')
+  const looseCellPattern = new RegExp(` *"([^"\\r\\n]*(?:(?<![${separator}])"[^"\\r\\n]*)+?)" *${cellEnd}`, 'y')
   let row: string[] = []
 
   for (let rowNumber = 1; cellPattern.lastIndex < text.length || row.length > 0;) {
-    const [, quoted, quotedEnd, unquoted = '', unquotedEnd] = cellPattern.exec(text) as RegExpExecArray
-    const hasUnbalancedQuotes = unquoted.startsWith('"') && unquoted.split('"').length % 2 === 0
-    if (hasUnbalancedQuotes) {
+    looseCellPattern.lastIndex = cellPattern.lastIndex
+    let match = cellPattern.exec(text)
+
+    if (isBadlyQuoted(match?.[3] ?? '')) {
+      match = looseCellPattern.exec(text)
+      cellPattern.lastIndex = looseCellPattern.lastIndex
+    }
+    if (match === null) {
       const fix = phrase('end a quoted value with a quotation mark, and double each one inside it')
       throw new Error(phrase('row {number}: unbalanced quotation marks; {fix}', { number: rowNumber, fix }))
     }
 
+    const [, quoted, quotedEnd, unquoted = '', unquotedEnd] = match
     row.push((quoted?.replaceAll('""', '"') ?? unquoted).trim())
     if ((quotedEnd ?? unquotedEnd) === separator) continue
 
@@ -42,6 +50,15 @@ function* parseCsv(text: string, separator: string): Generator<string[]> {
     row = []
     rowNumber++
   }
+}
+
+/** Whether a value that isn't valid as a quoted one was meant as one. `"Best" mug` and `"A" or "B"` are plain text. */
+function isBadlyQuoted(cell: string): boolean {
+  if (!cell.startsWith('"')) return false
+
+  const isUnbalanced = cell.split('"').length % 2 === 0
+  const startsWithQuotation = /^"[^"]*[^"\p{N}\s]"\s/u.test(cell)
+  return isUnbalanced || (cell.trimEnd().endsWith('"') && !startsWithQuotation)
 }
 
 type CsvRows = readonly (readonly (string | number)[])[]

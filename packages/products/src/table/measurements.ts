@@ -21,11 +21,36 @@ const unitWordPattern = new RegExp(
   'i',
 )
 
+/** These units are also parts of the names of places, as in `Mill Yard`, `Pound Lane`, and `Lager G`. */
+const placeWordPattern = /^(?:yard|pound|foot|pint|[gml]|cc|[mc][lm]|gr|lt|ft)$/i
+
+/** Beside one of these words, a unit is still a unit, as in `g pro Glas` and `net weight g`. */
+const unitNeighborPattern = new RegExp(
+  `^${anyOf(`in en em per pro par por je al a x each of de di net netto gross brutto approx ca square sq cubic linear
+    running us uk weight volume length size contents? gewicht inhalt lange poids peso quantity qty stock menge bestand
+    pack bottle jar flasche glas packung`)}$`,
+  'i',
+)
+
+/** Removes the names of places that have a word like a unit. A heading's first word says what is counted. */
+function removePlaceNames(heading: string): string {
+  return heading.replaceAll(/[\p{L}\d]+(?: +[\p{L}\d]+)*/gu, (phrase, offset) => {
+    const words = phrase.split(/ +/).slice(offset === 0 ? 1 : 0)
+    const isName = (word = '') => word !== '' && !unitNeighborPattern.test(word) && !unitWordPattern.test(word)
+    const isInPlaceName = (word: string, index: number) =>
+      placeWordPattern.test(word) &&
+      !/^\d/.test(words[index - 1] ?? '') &&
+      (isName(words[index - 1]) || isName(words[index + 1]))
+
+    return words.some(isInPlaceName) ? '' : phrase
+  })
+}
+
 /** Whether a heading has a unit anywhere, as `Quantity (ml)` and `Menge (g pro Glas)` do. */
 export function hasUnitOfMeasure(heading: string): boolean {
-  const letters = heading.normalize('NFKD').replaceAll(/\p{M}/gu, '')
+  const letters = removePlaceNames(heading.normalize('NFKD').replaceAll(/\p{M}/gu, ''))
 
   // The `l` in `l'unité`, the `g` in `e.g.`, and the `m` in `a.m.`, `u.o.m.`, or `U/M` aren't units.
   const words = letters.match(/(?:\p{L}['’]|e\.(?=g\b)|(?:[apu]\.|u\.o\.|u\/)(?=m\b))?\p{L}+/giu) ?? []
-  return measurementPatterns.some(pattern => pattern.test(heading)) || words.some(word => unitWordPattern.test(word))
+  return measurementPatterns.some(pattern => pattern.test(letters)) || words.some(word => unitWordPattern.test(word))
 }

@@ -3,6 +3,7 @@ import readWorkbook from 'read-excel-file/universal'
 import { phrase } from '../model/phrase.ts'
 import { createCsvSheets, type Sheet } from './csv.ts'
 import type { DecodedText } from './decode-text.ts'
+import { findPaddingFormats, writeOutPadding } from './padded-numbers.ts'
 
 /** The largest size of an unpacked workbook. A list of 100,000 products with many columns is smaller. */
 const maxUnpackedBytes = 256 * 1024 * 1024
@@ -115,13 +116,14 @@ function unpackWorkbook(bytes: Uint8Array): Record<string, Uint8Array> {
   }
 
   const entries: Record<string, Uint8Array> = unzipSync(bytes, { filter })
+  const paddingFormats = findPaddingFormats(new TextDecoder().decode(entries['xl/styles.xml']))
   const sizes: SheetSize[] = []
   for (const [name, content] of Object.entries(entries)) {
     if (!/worksheets\/[^/]+$/.test(name)) continue
 
     const xml = new TextDecoder().decode(content).replaceAll(emptyRowPattern, '')
     sizes.push(measureSheet(xml))
-    entries[name] = new TextEncoder().encode(xml)
+    entries[name] = new TextEncoder().encode(writeOutPadding(xml, paddingFormats))
   }
 
   assertWithinLimits(sizes)
