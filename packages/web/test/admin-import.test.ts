@@ -75,7 +75,7 @@ t.test('a file is compared with every page of products and listings', async t =>
   t.strictSame(await fetchProductsAndListings(), { products: [cap, mug], listings: [{ id: 'cap' }, { id: 'mug' }] })
 })
 
-t.test("a listing's variants share a preview row, with their new stock and their largest price change", async t => {
+t.test("a listing's variants share a preview row, with their new stock and each price change", async t => {
   const listing = { id: 'tee', title: 'Tee', variants: ['S', 'M', 'L', 'XL', 'XXL'].map(name => ({ name })) }
   const shopProducts = [
     { name: 'S', price: 10 },
@@ -97,7 +97,10 @@ t.test("a listing's variants share a preview row, with their new stock and their
       isNew: false,
       restored: [],
       prices: [11, 15, 30, 40, 50],
-      priceChange: { oldPrice: 20, ratio: -5 / 20 },
+      priceChanges: [
+        { name: 'M', title: 'M', oldPrice: 20, newPrice: 15, ratio: -5 / 20 },
+        { name: 'S', title: 'S', oldPrice: 10, newPrice: 11, ratio: 1 / 10 },
+      ],
       newStock: 3 + 4,
     },
   ])

@@ -1,7 +1,9 @@
+import { maxQuantity } from '@bazaar/contract/api/limits'
 import { normalizeProductName } from '@bazaar/contract/rules/product-name'
-import { requestConcurrently } from '../../shared/api.ts'
+import { ApiRequestError, requestConcurrently } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
 import { useAction } from '../../shared/ui/hooks.ts'
+import { formatInteger } from '../state/format.ts'
 import { sendMutation } from '../state/outbox.ts'
 import { getProductPath } from '../state/product-api.ts'
 import { products } from '../state/product-state.ts'
@@ -14,7 +16,7 @@ import { Field } from '../ui/fields.tsx'
 import { ErrorAlert, Form, type GetFormField } from '../ui/form.tsx'
 import { Icon } from '../ui/icon.tsx'
 import { PageHeader } from '../ui/layout.tsx'
-import { parsePriceInput, parseQuantityInput, requireValidNumber } from '../ui/number-input.ts'
+import { isParseError, parsePriceInput, parseQuantityInput } from '../ui/number-input.ts'
 import { listRestorableProducts } from './catalog.ts'
 import { runImport } from './run-import.ts'
 import { openUpload } from './upload.ts'
@@ -83,16 +85,29 @@ const getRowInputs = (row: number) => [
   { name: `stock ${row}`, 'aria-label': t('Stock {row}', { row }), inputMode: 'numeric' as const },
 ]
 
+/** Returns null for an empty row. An error names the row, since the form has one message for all of them. */
+function parseTypedRow(getField: GetFormField, row: number): { name: string; price: number; quantity?: number } | null {
+  const [name = '', priceText = '', stockText = ''] = getRowInputs(row).map(input => getField(input.name))
+  if (name === '' && priceText === '' && stockText === '') return null
+
+  const createError = (problem: string) => new ApiRequestError('INVALID', t('Row {row}: {problem}', { row, problem }))
+  if (name === '') throw createError(t('Enter a title.'))
+  if (priceText === '') throw createError(t('Enter a price.'))
+
+  const price = parsePriceInput(priceText)
+  if (isParseError(price)) throw createError(price)
+  if (stockText === '') return { name, price }
+
+  const quantity = parseQuantityInput(stockText)
+  if (isParseError(quantity)) throw createError(quantity)
+  if (quantity >= 0 && quantity <= maxQuantity) return { name, price, quantity }
+
+  throw createError(t('Enter a stock from 0 to {max}.', { max: formatInteger(maxQuantity) }))
+}
+
 function QuickAddForm() {
   const submit = async (getField: GetFormField) => {
-    const rows = quickAddRows.filter(row => getField(`title ${row}`) !== '')
-    const changes = rows.map(row => ({
-      name: getField(`title ${row}`),
-      price: requireValidNumber(parsePriceInput(getField(`price ${row}`))),
-      ...(getField(`stock ${row}`) !== '' && {
-        quantity: requireValidNumber(parseQuantityInput(getField(`stock ${row}`))),
-      }),
-    }))
+    const changes = quickAddRows.flatMap(row => parseTypedRow(getField, row) ?? [])
     if (changes.length === 0) return
 
     if (await needsReview(changes.map(({ name }) => name))) {

@@ -6,7 +6,7 @@ import { capitalize, formatCurrency, formatInteger, formatSignedInteger } from '
 import { Button } from '../ui/button.tsx'
 import { Badge } from '../ui/layout.tsx'
 import { ProductTitle } from '../ui/product-search.tsx'
-import type { CountRow, PreviewRow } from './preview-rows.ts'
+import type { CountRow, PreviewRow, PriceChange } from './preview-rows.ts'
 
 const initialRowCount = 10
 const additionalRowCount = 200
@@ -87,33 +87,55 @@ function CountChangeRow({ row: { product, seen, counted, isShort } }: { row: Cou
 }
 
 function ChangeRow({ row }: { row: PreviewRow }) {
-  const { title, isNew, restored, listing, prices, priceChange, newStock } = row
+  const { title, isNew, restored, listing, prices, priceChanges, newStock } = row
   const isRestored = restored.length > 0 && restored.length === prices.length
   const lowestPrice = formatCurrency(Math.min(...prices))
   const hasOnePrice = new Set(prices).size === 1
 
+  // One line can stand for all variants only if they had the same price, and get the same one.
+  const isUniform =
+    hasOnePrice &&
+    priceChanges.length === prices.length &&
+    new Set(priceChanges.map(({ oldPrice }) => oldPrice)).size === 1
+
   return (
-    <tr>
-      <th scope="row">
-        <b>{title}</b> {isNew && <Badge tone="open">{t('New')}</Badge>}{' '}
-        {isRestored && <Badge tone="open">{t('Restored')}</Badge>} {listing?.isDraft && <Badge>{t('Draft')}</Badge>}
-        {restored.length > 0 && !isRestored && (
-          <small>{t('Restores {variants}', { variants: restored.join(', ') })}</small>
-        )}
-        {listing && <ListingSummary listing={listing} />}
-      </th>
-      <td class="money">
-        {hasOnePrice ? lowestPrice : t('From {price}', { price: lowestPrice })}
-        {priceChange && (
-          <small>
-            <s>{formatCurrency(priceChange.oldPrice)}</s> {formatSignedInteger(Math.round(priceChange.ratio * 100))}%
-          </small>
-        )}
-      </td>
-      <td class="money">{newStock !== null && formatInteger(newStock)}</td>
-    </tr>
+    <>
+      <tr>
+        <th scope="row">
+          <b>{title}</b> {isNew && <Badge tone="open">{t('New')}</Badge>}{' '}
+          {isRestored && <Badge tone="open">{t('Restored')}</Badge>} {listing?.isDraft && <Badge>{t('Draft')}</Badge>}
+          {restored.length > 0 && !isRestored && (
+            <small>{t('Restores {variants}', { variants: restored.join(', ') })}</small>
+          )}
+          {listing && <ListingSummary listing={listing} />}
+        </th>
+        <td class="money">
+          {hasOnePrice ? lowestPrice : t('From {price}', { price: lowestPrice })}
+          {isUniform && <OldPrice change={priceChanges[0] as PriceChange} />}
+        </td>
+        <td class="money">{newStock !== null && formatInteger(newStock)}</td>
+      </tr>
+      {!isUniform && priceChanges.map(change => <VariantPriceRow key={change.name} change={change} />)}
+    </>
   )
 }
+
+const VariantPriceRow = ({ change }: { change: PriceChange }) => (
+  <tr class="import-variant">
+    <th scope="row">{change.title}</th>
+    <td class="money">
+      {formatCurrency(change.newPrice)}
+      <OldPrice change={change} />
+    </td>
+    <td />
+  </tr>
+)
+
+const OldPrice = ({ change: { oldPrice, ratio } }: { change: PriceChange }) => (
+  <small>
+    <s>{formatCurrency(oldPrice)}</s> {formatSignedInteger(Math.round(ratio * 100))}%
+  </small>
+)
 
 function ListingSummary({ listing }: { listing: PlannedListing }) {
   const { options, variants, images = [], category, description } = listing
