@@ -115,24 +115,57 @@ t.test('a price list and a re-imported export leave the listings as they are', a
   t.strictSame(shopify.requests, [])
 })
 
-t.test("an export restores a deleted listing with the shop's own images", async t => {
+t.test("an export without its checksums restores a deleted listing with the shop's own images", async t => {
   const { title, description, category, options, variants, images } = await getShirt()
   await shop.runOrThrow('products', 'export', 'export.csv')
   await shop.request('DELETE', '/listings/tour-shirt')
 
-  t.notMatch(await runImport('export.csv', '--yes'), 'image failed')
+  t.notMatch(await runImport('export.csv', '--yes', '--column', 'Bazaar checksums=not used'), 'image failed')
   t.hasStrict(await getShirt(), { title, description, category, options, variants, images })
 })
 
-t.test('the import says that an archived SKU comes back with its old stock', async t => {
+t.test('the preview and the result name an archived product and a doubtful one, and neither goes on sale', async t => {
   await shop.requestOrThrow('PUT', '/products/Vase', { price: 30, quantity: 3 })
   await shop.requestOrThrow('DELETE', '/products/Vase')
-  writeFile('archived.csv', 'name,price,quantity\nVase,30,9\nJug,20,4\n')
+  writeFile('archived.csv', 'name,price,quantity\nVase,30,9\nJug,20,4\nTable,0,1\n')
 
-  const output = await runImport('archived.csv', '--yes')
-  t.match(output, /restored, keeping the old stock: "Vase" 3\n/)
-  t.match(output, /^new[^"]*"Jug"$/m)
-  t.hasStrict(await shop.requestOrThrow('GET', '/products/Vase'), { quantity: 3 })
+  for (const output of (await runImport('archived.csv', '--yes')).split(/^changed: /m)) {
+    t.match(output, 'stay archived until you restore them: "Vase"')
+    t.match(output, 'drafts until you set them to Active (the price is 0): "Table"')
+  }
+  t.equal((await shop.request('GET', '/products/Vase')).status, 404)
+  t.hasStrict(await shop.requestOrThrow('GET', '/listings?name=Table'), [{ isDraft: true }])
+})
+
+t.test("an older export doesn't undo a sale or a new price", async t => {
+  await shop.runOrThrow('products', 'export', 'export.csv')
+  await shop.requestOrThrow('POST', '/orders', { name: 'Jug', quantity: 3 })
+  await shop.requestOrThrow('PUT', '/products/Jug', { price: 22 })
+  await shop.runOrThrow('products', 'export', 'later.csv')
+
+  t.match(await runImport('export.csv', '--yes', '--counted'), /keeps its newer "price" .*"Jug"\n.*nothing to change/s)
+  t.hasStrict(await shop.requestOrThrow('GET', '/products/Jug'), { price: 22, quantity: 1 })
+})
+
+t.test("a draft's row with an error fails the command, but doesn't block --replace", async t => {
+  writeFile('draft.csv', 'Name,Price,Draft\nJug,22,\nUrn,,yes\n')
+  const { status, stdout, stderr } = await shop.run('products', 'import', 'draft.csv', '--replace', '--dry-run')
+  t.equal(status, 1)
+  t.match(stdout, /^deactivated: /m)
+  t.match(stderr, 'skipped row 3: the price is missing')
+})
+
+t.test('an import restores a size that was removed while its product was a draft', async t => {
+  writeFile('socks.csv', 'Title,Size,SKU,Price,Stock,Draft\nSock,S,SOCK-S,5,1,yes\nSock,L,SOCK-L,5,1,\n')
+  await runImport('socks.csv', '--yes')
+  await shop.requestOrThrow('DELETE', '/products/SOCK-L')
+  await shop.requestOrThrow('PUT', '/listings/sock', { variants: [{ name: 'SOCK-S', values: ['S'] }] })
+  await shop.requestOrThrow('PUT', '/listings/sock', { isDraft: false })
+
+  writeFile('socks.csv', 'Title,Size,SKU,Price\nSock,L,SOCK-L,6\nSock,S,SOCK-S,6\n')
+  await runImport('socks.csv', '--yes')
+  t.hasStrict(await shop.requestOrThrow('GET', '/listings?name=SOCK-L'), [{ id: 'sock', isDraft: false }])
+  t.hasStrict(await shop.requestOrThrow('GET', '/products/SOCK-L'), { price: 6 })
 })
 
 t.test('the preview warns of SKUs without stock, and --stock gives them some', async t => {

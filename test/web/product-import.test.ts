@@ -110,6 +110,11 @@ t.test('an export has the listings, and importing it changes nothing', async t =
 
   await chooseFile(csv)
   await waitForHeading('Your products already match this file')
+
+  await shop.requestOrThrow('PUT', '/listings/tour-shirt', { category: 'Tops' })
+  await chooseFile(csv)
+  await waitForHeading('Nothing to import')
+  await page.getByText('The shop keeps its newer "category"').waitFor()
 })
 
 t.test('pasted rows are imported once their columns are chosen', async t => {
@@ -220,4 +225,35 @@ t.test('the review warns of a cleared field and of a likely duplicate', async t 
     /Check these changes\s*Description cleared: "Bowl"Possible duplicates.*"Jug" \(new "42", existing "0042"\)/,
   )
   t.match(await page.getByRole('row', { name: 'Bowl' }).textContent(), 'Description cleared')
+})
+
+t.test("the review shows each variant's own price, and the result repeats why a product is a draft", async t => {
+  const rows = ['SKU,Name,Size,Price,Stock,Category', 'SOCK-S,Sock,S,10,1,', 'SOCK-L,Sock,L,20,1,']
+  await chooseFile(rows.join('\n'))
+  await clickButton('Import 1 product')
+  await waitForHeading('Import complete')
+
+  await chooseFile([...rows.with(2, 'SOCK-L,Sock,L,30,1,Wool'), 'TABLE,Table,,0,1,'].join('\n'))
+  const reminder = page.getByText('Drafts until you set them to Active (the price is 0): "Table"')
+  await reminder.waitFor()
+  t.match(await page.getByRole('row', { name: 'Sock - L' }).textContent(), /€30.00\s*€20.00 \+50%/)
+  await assertAccessible(t, 'the review')
+
+  await clickButton('Import 2 products')
+  await waitForHeading('Import complete')
+  await reminder.waitFor()
+  t.hasStrict(await shop.requestOrThrow('GET', '/listings?name=TABLE'), [{ isDraft: true }])
+})
+
+t.test('a typed row without a title, or with a negative stock, is named', async t => {
+  await page.evaluate("location.hash = 'import'")
+  const cells = { 'Title 1': 'Fork', 'Price 1': '2', 'Price 2': '3', 'Stock 2': '-4' }
+  for (const [label, text] of Object.entries(cells)) await page.getByLabel(label).fill(text)
+
+  await clickButton('Save products')
+  await page.getByText('Row 2: Enter a title.').waitFor()
+  await page.getByLabel('Title 2').fill('Knife')
+  await clickButton('Save products')
+  await page.getByText('Row 2: Enter a stock from 0 to 1,000,000.').waitFor()
+  t.equal((await shop.request('GET', '/products/Fork')).status, 404)
 })

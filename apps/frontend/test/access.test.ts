@@ -35,6 +35,8 @@ const permissionsTable = `
   GET    /page/orders/1/history               o     a
   GET    /page/changes                        o s r a
   GET    /page/products                       o s r a
+  GET    /page/export-id                      o s r a
+  POST   /page/export-id                      o s r a
   GET    /page/order-counts                   o     a
   GET    /page/reserved-skus                  o     a
   GET    /page/processes                            a

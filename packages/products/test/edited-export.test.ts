@@ -128,13 +128,22 @@ t.test('a price list keeps the page', async t => {
 t.test('the plan warns of reordered options, a split product, and a missing option column', async t => {
   const getWarnings = async (rows, dropped) => (await planRows(teeShop, rows, dropped)).warnings
 
-  t.strictSame(await getWarnings([redM, redS, blueM, blueS]), ['options reordered: "Tour Tee" ("M", "S")'])
+  t.strictSame(await getWarnings([{ ...redS, 'option 2 order': 'M\nS' }, redM, blueS, blueM]), [
+    'options reordered: "Tour Tee" ("M", "S")',
+  ])
+  t.strictSame(await getWarnings([redM, redS, blueM, blueS]), [], "sorting the rows doesn't reorder them")
   t.strictSame(await getWarnings([redS, { ...blueS, listing: 'blue-tee' }]), [
     'split into separate products: "Tour Tee"',
   ])
   t.strictSame(await getWarnings([redS, blueS], ['option 1 value']), [
     'kept together with all options, because the file lacks a column for one (to remove it, keep its column empty): "Tour Tee"',
   ])
+})
+
+t.test('a renamed value keeps its place, although the order still has the old one', async t => {
+  const rename = row => ({ ...row, 'option 2 value': 'Small' })
+  const { listings } = await planRows(teeShop, [rename(redS), redM, rename(blueS), blueM])
+  t.strictSame(listings[0].options[1], { name: 'Size', values: ['Small', 'M'] })
 })
 
 const summarize = ({ listings }) =>

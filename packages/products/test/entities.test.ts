@@ -80,7 +80,7 @@ async function planAfterOlderImport(first: string, next: string, { isArchived = 
 
   const { products, listings } = await read(next)
   return isArchived
-    ? planImport(products, [], { fileListings: listings, archivedProducts: shop.products })
+    ? planImport(products, [], { fileListings: listings, archivedProducts: shop.products, removeOthers: true })
     : planImport(products, shop.products, { fileListings: listings, shopListings })
 }
 
@@ -104,7 +104,10 @@ t.test("an archived product with an encoded name doesn't displace one with the f
 
   const active = [{ name: 'LP', title: 'A/B', price: 9, quantity: 1 }]
   t.strictSame(planImport(file, active, { archivedProducts: [encoded] }).changes, [{ name: 'LP', price: 8 }])
-  t.strictSame(planImport(file, [], { archivedProducts: [{ ...encoded, name: 'A/B' }, encoded] }).changes, file)
+  t.strictSame(
+    planImport(file, [], { archivedProducts: [{ ...encoded, name: 'A/B' }, encoded], removeOthers: true }).changes,
+    file,
+  )
 })
 
 t.test('products with the same encoded title keep their prices if the rows change places', async t => {

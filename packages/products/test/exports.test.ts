@@ -208,7 +208,17 @@ t.test('an export can be imported again unchanged, and text stays text in a spre
     [lines, plan],
     [
       [],
-      { changes: [], counts: [], gone: [], uncountedSkus: 0, listings: [], downloads: [], skipNotes: [], warnings: [] },
+      {
+        changes: [],
+        counts: [],
+        gone: [],
+        uncountedSkus: 0,
+        listings: [],
+        downloads: [],
+        skipNotes: [],
+        reminders: [],
+        warnings: [],
+      },
     ],
   )
   t.match(exportProductsCsv(shop.slice(3, 4)), /^\ufeffname,price,quantity\r\n'Mar 5,1000,1\r\n$/)
@@ -263,6 +273,7 @@ t.test('an import lists each kind of change for the owner', async t => {
     listings: [],
     downloads: [],
     skipNotes: [],
+    reminders: [],
     warnings: [],
     lines: [
       'new prices: "Green tea" 5.5 → 6',

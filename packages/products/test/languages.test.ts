@@ -191,7 +191,7 @@ t.test("a currency that can't be the shop's gets a note", async t => {
 
   for (const [currency, heading, cell, other] of cases) {
     const file = await openProductFile(Buffer.from(`Name;${heading}\nTux;${cell}\nMug;${cell}\n`), 'list.csv')
-    const { products, notes } = readProducts(file, { currency })
+    const { products, notes } = readProducts(file, { currency, includeDrafts: true })
     const note = `prices are imported as ${currency} without conversion, but the file names another currency: "${other}"`
     t.strictSame([products[0]?.price, notes], [24, other ? [note] : []], `${heading}: ${cell} in ${currency}`)
   }

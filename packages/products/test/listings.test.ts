@@ -55,12 +55,7 @@ for (const [age, headers] of Object.entries(shopifyHeaders)) {
     })
     t.hasStrict(listings[1], { category: 'Event Tickets', isDraft: true, delivery: 'none' })
     t.strictSame(listings[1]?.options, [])
-    assertShape(t, notes, [
-      /^not used: "Color \(/,
-      /^skipped .*"OLD"$/,
-      'drafts skipped: row 7 (the price is missing)',
-      /deliver yourself: "[^"]+"$/,
-    ])
+    assertShape(t, notes, [/^not used: "Color \(/, /^skipped .*"OLD"$/, /deliver yourself: "[^"]+"$/])
 
     const withoutDrafts = await read(headers + shopifyRows, false)
     t.strictSame(withoutDrafts.listings, listings.slice(0, 1))
@@ -108,11 +103,17 @@ t.test('a WooCommerce export brings whole products in each of its languages', as
       imageUrls: [1, 2, 'big'].map(image),
     })
     t.hasStrict(listings[1], { title: 'Album', category: null, isDraft: true, delivery: 'none' })
-    t.strictSame(products.at(-1), { name: 'ALBUM', price: 9, title: 'Album', perCustomer: 1 })
+    t.strictSame(products.at(-1), {
+      name: 'ALBUM',
+      price: 9,
+      title: 'Album',
+      perCustomer: 1,
+      doubt: "Bazaar doesn't deliver downloads",
+    })
     t.strictSame(notes, [
       `skipped because they aren't for sale: "TEA-XL"`,
       'attributes skipped because no variation has a value for them: row 3 ("Grind")',
-      'gift cards, downloads, and virtual or external products that you must deliver yourself: "Album"',
+      'virtual products, which you must deliver yourself: "Album"',
     ])
   }
 })
@@ -290,25 +291,6 @@ t.test('shortcodes are removed from descriptions, and words in brackets stay', a
     t.equal(listings[0]?.description, description)
     t.equal(notes.length, description.includes('[') ? 0 : 1)
   }
-})
-
-t.test('one note names the products that the seller has to deliver', async t => {
-  const label = 'gift cards, downloads, and virtual or external products that you must deliver yourself'
-  const shopify = await read(`Handle,Title,Option1 Name,Option1 Value,Variant Price,Variant Requires Shipping,Gift Card
-card,Card,Value,25,25,true,true
-card,,,50,50,true,
-mug,Mug,Title,Default Title,9,true,false
-album,Album,Title,Default Title,9,false,false`)
-  t.strictSame(shopify.notes, [`${label}: "Card - 25", "Card - 50", "Album"`])
-
-  const wooCommerce = await read(`Type,Name,Published,Regular price
-"simple, downloadable",Pattern,1,8
-simple,Mug,1,9
-external,Book,1,20`)
-  t.strictSame(wooCommerce.notes, [`${label}: "Pattern", "Book"`])
-
-  const twoColumns = await read('Name,Price,Gift card,Gift Card\nVoucher,25,yes,yes\nMug,9,no,no')
-  t.strictSame(twoColumns.notes, [`${label}: "Voucher"`])
 })
 
 t.test("products whose linked options have Shopify's handles are named", async t => {

@@ -229,7 +229,10 @@ for (const platform of ['Shopify', 'WooCommerce']) {
         lines.toSpliced(position, 0, rows[position]?.format(999, bad.variant, bad.cells) ?? ''),
       )
       assert.deepEqual([flawed.products, flawed.listings], [file.products, file.listings])
-      assert.match([...flawed.errors, ...flawed.notes].join('\n'), new RegExp(`row ${position + 2}(?::| \\(the )`))
+      assert.match(
+        [...flawed.errors, ...flawed.draftErrors, ...flawed.notes].join('\n'),
+        new RegExp(`row ${position + 2}:`),
+      )
     })
 
     await t.resolves(fc.assert(property, { seed, numRuns: 100 }))
@@ -294,14 +297,18 @@ t.test(`a series of imports changes the shop as its model says (SEED=${seed})`, 
             if (existing.quantity < existing.onShelf) reached.add('a count with ordered units')
           }
         } else if (!options.isPriceList) {
+          const isNamesake = product => (hasSku ? product.name === title && !product.sku : product.title === title)
           const archived = shop.get(name) ?? list(false).find(({ sku }) => sku === name)
+          if (!options.removeOthers && (archived || list(false).some(isNamesake))) continue
+
           const isUncounted = quantity === undefined && archived === undefined
           if (quantity === undefined && options.startingQuantity) reached.add(`a starting quantity: ${isUncounted}`)
           expected.uncountedSkus += Number(isUncounted)
 
           const { quantity: _, ...fields } = file[index]
+          const stock = quantity ?? options.startingQuantity
           if (archived === undefined)
-            expected.changes.push({ ...fields, quantity: quantity ?? options.startingQuantity })
+            expected.changes.push(stock === undefined ? fields : { ...fields, quantity: stock })
           else expected.changes.push({ ...fields, name: archived.name })
           if (archived && options.counted && quantity !== undefined && quantity !== archived.onShelf) {
             expected.counts.push({ name: archived.name, counted: quantity, seen: archived.onShelf })

@@ -61,6 +61,7 @@ t.test('importing an unchanged export plans no change and no download', async t 
         listings: [],
         downloads: [],
         skipNotes: [],
+        reminders: [],
         warnings: [],
         lines: [],
       })

@@ -173,8 +173,8 @@ for (const [format, [header, cells]] of Object.entries(formats)) {
     const property = fc.asyncProperty(fc.array(rowArbitrary, { maxLength: 6 }), async otherRows => {
       const rows = [...otherRows, validRow]
       const lines = rows.map((row, index) => row.join(',').replaceAll('#', String(index + 2)))
-      const { products, notes, errors } = await read(header, ...lines)
-      const output = [...products.map(({ name }) => name), ...notes, ...errors].join('\n')
+      const { products, notes, errors, draftErrors } = await read(header, ...lines)
+      const output = [...products.map(({ name }) => name), ...notes, ...errors, ...draftErrors].join('\n')
 
       for (const [index, row] of rows.entries()) {
         const number = index + 2

@@ -125,22 +125,25 @@ t.test("a short product's count is sent even if it equals the units on hand", as
   ])
 })
 
-t.test('an archived product is restored by its name or SKU, and its stock changes only in a count', async t => {
-  const archivedProducts = [
-    { name: 'MUG', price: 8, quantity: 3 },
-    { name: 'Cap', sku: 'CAP-1', price: 5, quantity: 2 },
-  ]
-  const file = [
-    { name: 'MUG', price: 9, quantity: 40 },
-    { name: 'CAP-1', price: 5, quantity: 2 },
-  ]
-  const changes = [
-    { name: 'MUG', price: 9 },
-    { name: 'Cap', price: 5 },
-  ]
+t.test(
+  'a whole catalog restores an archived product by its name or SKU, and its stock changes only in a count',
+  async t => {
+    const archivedProducts = [
+      { name: 'MUG', price: 8, quantity: 3 },
+      { name: 'Cap', sku: 'CAP-1', price: 5, quantity: 2 },
+    ]
+    const file = [
+      { name: 'MUG', price: 9, quantity: 40 },
+      { name: 'CAP-1', price: 5, quantity: 2 },
+    ]
+    const changes = [
+      { name: 'MUG', price: 9 },
+      { name: 'Cap', price: 5 },
+    ]
 
-  const kept = planImport(file, [], { archivedProducts })
-  t.strictSame([kept.changes, kept.counts], [changes, []])
-  const counted = planImport(file, [], { archivedProducts, counted: true })
-  t.strictSame([counted.changes, counted.counts], [changes, [{ name: 'MUG', counted: 40, seen: 3 }]])
-})
+    const kept = planImport(file, [], { archivedProducts, removeOthers: true })
+    t.strictSame([kept.changes, kept.counts], [changes, []])
+    const counted = planImport(file, [], { archivedProducts, removeOthers: true, counted: true })
+    t.strictSame([counted.changes, counted.counts], [changes, [{ name: 'MUG', counted: 40, seen: 3 }]])
+  },
+)

@@ -39,7 +39,7 @@ t.test('the other rules for prices apply to such a cell too', async t => {
   const sale = await read('Name;Price;Sale price;Sale ends\nMug;9 TTC;7 TTC;')
   t.strictSame(sale.products, [{ name: 'Mug', price: 7 }])
 
-  t.strictSame((await read('Name;Price\nMug;£5 inc VAT', { currency: 'EUR' })).notes, [
+  t.strictSame((await read('Name;Price\nMug;£5 inc VAT', { currency: 'EUR', includeDrafts: true })).notes, [
     'prices are imported as EUR without conversion, but the file names another currency: "£"',
   ])
   await t.rejects(read('Name;Shelf;Leeds\nMug;top;5 inc VAT'), { message: /"Leeds=price"$/ })

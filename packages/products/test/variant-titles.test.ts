@@ -34,7 +34,7 @@ async function plan(text: string, shop = createShop()) {
 
 /** Returns the export with an edited copy of a SKU's row, once below the original and once above it. */
 function copyRow(sku: string, edit: (row: string) => string): string[] {
-  const pattern = new RegExp(`^${sku},.*`, 'm')
+  const pattern = new RegExp(`^${sku},[^\\r]*`, 'm')
   return [
     exported.replace(pattern, row => `${row}\r\n${edit(row)}`),
     exported.replace(pattern, row => `${edit(row)}\r\n${row}`),

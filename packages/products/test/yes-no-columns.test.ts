@@ -193,11 +193,19 @@ t.test("a column that can't hide anything gets no warning", async t => {
   t.strictSame((await read(lines, { savedMappings: [['Widoczny', 'not used']] })).warnings, [], 'the owner has decided')
 })
 
-t.test('a status hides a product by its words, and an unclear one gets a warning', async t => {
+t.test('a status hides a product by its words, and an unclear one is doubted', async t => {
   t.equal(await findDrafts('Status', 'aktiv', 'inaktiv', 'Disabled', 'Not for sale'), 'BCD')
-  t.equal(await findWarnings('Status', 'aktiv', 'inaktiv', 'Coming Soon', ''), 'Status,C')
-  t.equal(await findWarnings('Status', 'Online & offline', 'Active (hidden)'), 'Status,A,B', 'both at once')
-  t.equal(await findWarnings('Show online', 'x', ''), 'Show online,B')
+
+  const findDoubted = async (heading: string, ...cells: string[]) => {
+    const { products } = await read([
+      `Name;Price;${heading}`,
+      ...cells.map((cell, index) => `${'ABCD'[index]};2;${cell}`),
+    ])
+    return products.flatMap(({ name, doubt }) => (doubt ? name : [])).join('')
+  }
+  t.equal(await findDoubted('Status', 'aktiv', 'inaktiv', 'Coming Soon', ''), 'C')
+  t.equal(await findDoubted('Status', 'Online & offline', 'Active (hidden)'), 'AB', 'both at once')
+  t.equal(await findDoubted('Show online', 'x', ''), 'B')
 })
 
 t.test("PrestaShop's status gets a warning if it's ignored", async t => {

@@ -22,7 +22,7 @@ import {
   stringOption,
   writeExport,
 } from '@bazaar/terminal'
-import { fetchAllListings, fetchAllProducts } from '../products/catalog.ts'
+import { fetchAllListings, fetchAllProducts, fetchExportId } from '../products/catalog.ts'
 import { runProductImport } from '../products/import-products.ts'
 import { columnOption } from '../products/product-file.ts'
 import { fetchShopTimeZone, type ShopConnection, withShopConnection } from '../shop/shop-connection.ts'
@@ -62,7 +62,9 @@ export const productsCommand = defineCommand({
       'DAYS',
       `without an action: list products that will sell out within this many days, based on the last ${salesLookbackDays} days of sales`,
     ),
-    replace: booleanOption("deactivate products that aren't in the file"),
+    replace: booleanOption(
+      'make the file the whole catalog: import every cell, restore its archived products, and deactivate all others',
+    ),
     'dry-run': booleanOption('show what the import would change and download, and stop'),
     'skip-images': booleanOption("import everything except the file's images"),
     'replace-images': booleanOption("replace the products' images with those in the file"),
@@ -105,7 +107,12 @@ async function exportProducts(shop: ShopConnection, target: ExportTarget): Promi
   const shopInfo = await fetchShopInfo(shop.requester)
   const shopUrl = shopInfo.address ?? shop.status.url
   const [products, listings] = await Promise.all([fetchAllProducts(shop), fetchAllListings(shop)])
-  return exportProductsCsv(products, target, undefined, { listings: selectExportedListings(listings), shopUrl })
+  const exportId = target === 'spreadsheet' ? await fetchExportId(shop, 'POST') : null
+  return exportProductsCsv(products, target, undefined, {
+    listings: selectExportedListings(listings),
+    shopUrl,
+    exportId,
+  })
 }
 
 /** Prints the products that will sell out within `maxDays`. Silent if there are none, so cron sends no email. */

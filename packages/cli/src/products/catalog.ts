@@ -1,4 +1,4 @@
-import { type Listing, maxProductsPerPage, type Product } from '@bazaar/contract'
+import { BazaarError, type Listing, maxProductsPerPage, type Product, type RouteResponse } from '@bazaar/contract'
 import { maxListingsPerRequest } from '@bazaar/contract/store/listing-rules'
 import type { ShopConnection } from '../shop/shop-connection.ts'
 
@@ -10,6 +10,18 @@ export const fetchArchivedProducts = ({ client }: ShopConnection): Promise<Produ
 
 export const fetchAllListings = ({ client }: ShopConnection): Promise<Listing[]> =>
   collect(client.listListings({ limit: maxListingsPerRequest }))
+
+/** `POST` creates the ID if the shop has none yet. */
+export async function fetchExportId({ requester }: ShopConnection, method: 'GET' | 'POST'): Promise<string | null> {
+  try {
+    const { body } = await requester.call(method, '/page/export-id', undefined, { isRepeatable: true })
+    return (body as RouteResponse<'GET', '/page/export-id'>).data.exportId
+  } catch (error) {
+    // A shop that still runs 2.0 lacks the route.
+    if (error instanceof BazaarError && error.code === 404) return null
+    throw error
+  }
+}
 
 export async function fetchSkusWithoutShipping({ client }: ShopConnection): Promise<ReadonlySet<string>> {
   const listings = await collect(client.listListings({ custom: true, limit: maxListingsPerRequest }))

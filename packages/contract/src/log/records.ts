@@ -23,6 +23,8 @@ export const recordPollMs = 750
 export const recordPaths = {
   /** Value: where the real shop runs. A shop that finds itself anywhere else is a copy, and is paused. */
   location: 'location',
+  /** Value: a random ID, made for the first spreadsheet export. An import recognizes the shop's own files by it. */
+  exportId: 'export-id',
   /** Value: when the shop was last backed up, in ms since 1970. */
   lastBackup: 'last-backup',
   /** Encrypted body: the bucket for nightly backups, with its credentials. Value: where the bucket is. */

@@ -25,7 +25,7 @@ export function exportProductsCsv(
   listings?: ExportedListings,
 ): string {
   const builders = { spreadsheet: buildSpreadsheet, shopify: buildShopifyTable, woocommerce: buildWooCommerceTable }
-  return formatCsv(builders[target](groupForExport(products, listings)), decimalSeparator)
+  return formatCsv(builders[target](groupForExport(products, listings), listings?.exportId), decimalSeparator)
 }
 
 /** Whether a file has exactly the columns that `exportProductsCsv` writes for Shopify or WooCommerce. */

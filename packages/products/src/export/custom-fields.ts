@@ -1,7 +1,9 @@
 import { formatAmount } from '@bazaar/contract/rules/money'
 import { listingFieldNames, listingFieldRules } from '@bazaar/contract/store/listing-rules'
 import type { ShopListing } from '../model/types.ts'
-import type { ExportGroup, ExportRow } from './export-rows.ts'
+import { type ExportGroup, type ExportRow, isAwaitingLaunch } from './export-rows.ts'
+
+const awaitingLaunchColumn = 'awaiting launch'
 
 /** The columns for the fields of a listing that another platform doesn't have, written as its custom fields. */
 export class CustomFields {
@@ -14,14 +16,17 @@ export class CustomFields {
   }
 
   get allHeaders(): string[] {
-    return listingFieldNames.map(name => this.#getHeader(listingFieldRules[name].column))
+    return [...listingFieldNames.map(name => listingFieldRules[name].column), awaitingLaunchColumn].map(this.#getHeader)
   }
 
   /** A field that no listing uses gets no column, so that the platform sees as few unknown ones as possible. */
   getUsedHeaders(groups: readonly ExportGroup[]): string[] {
-    return listingFieldNames
+    const columns = listingFieldNames
       .filter(name => groups.some(({ listing }) => listing?.[name]))
-      .map(name => this.#getHeader(listingFieldRules[name].column))
+      .map(name => listingFieldRules[name].column)
+    if (groups.some(({ listing }) => isAwaitingLaunch(listing))) columns.push(awaitingLaunchColumn)
+
+    return columns.map(this.#getHeader)
   }
 
   getCells(listing: ShopListing | undefined): ExportRow<string> {
@@ -31,6 +36,9 @@ export class CustomFields {
       return [this.#getHeader(listingFieldRules[name].column), cell]
     })
 
-    return Object.fromEntries(cells)
+    return {
+      ...Object.fromEntries(cells),
+      [this.#getHeader(awaitingLaunchColumn)]: isAwaitingLaunch(listing) ? 'yes' : '',
+    }
   }
 }

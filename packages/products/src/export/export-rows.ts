@@ -1,4 +1,5 @@
 import { escapeHtmlEntities } from '@bazaar/contract/rules/html-entities'
+import { isBeforeLaunch } from '@bazaar/contract/store/launch-time'
 import { indexListingsBySku } from '../listings/match-listings.ts'
 import type { ShopListing, ShopProduct } from '../model/types.ts'
 import { unescapeSpreadsheetText } from '../table/csv.ts'
@@ -7,9 +8,11 @@ export interface ExportedListings {
   listings: readonly ShopListing[]
   /** The shop's absolute URL, which the URLs of its images are relative to. */
   shopUrl: string
+  /** From `POST /page/export-id`. Without it, the spreadsheet has no checksums. */
+  exportId?: string | null
 }
 
-interface ExportVariant {
+export interface ExportVariant {
   product: ShopProduct
   values: readonly string[]
   /** '' if the variant has no image of its own. */
@@ -26,6 +29,10 @@ export interface ExportGroup {
 
 /** One row of an export, by header. A cell that it doesn't name is empty. */
 export type ExportRow<Header extends string> = Partial<Record<Header, string | number>>
+
+/** Other platforms ignore a launch time, so their files have such a product as a draft, with a mark that says why. */
+export const isAwaitingLaunch = (listing: ShopListing | undefined): boolean =>
+  listing?.isDraft === false && isBeforeLaunch(listing.opens, Date.now())
 
 export const getExportSku = ({ name, sku = name }: ShopProduct): string => sku
 

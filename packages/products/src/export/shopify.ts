@@ -9,6 +9,7 @@ import {
   type ExportRow,
   escapeForPlatform,
   getExportSku,
+  isAwaitingLaunch,
   numberCells,
   toTable,
 } from './export-rows.ts'
@@ -86,10 +87,12 @@ function buildRows(group: ExportGroup, handle: string): ExportRow<string>[] {
 }
 
 function getListingCells({ listing, title }: ExportGroup): ExportRow<string> {
+  const isDraft = listing?.isDraft || isAwaitingLaunch(listing)
+
   return {
     Title: escapeForPlatform(title),
-    'Published on online store': listing?.isDraft ? 'FALSE' : 'TRUE',
-    Status: listing?.isDraft ? 'Draft' : 'Active',
+    'Published on online store': isDraft ? 'FALSE' : 'TRUE',
+    Status: isDraft ? 'Draft' : 'Active',
     'Option1 name': 'Title',
     ...numberCells('Option# name', listing?.options.map(({ name }) => escapeForPlatform(name)) ?? []),
     Description: escapeShortcodes(markdownToHtml(listing?.description ?? '')),

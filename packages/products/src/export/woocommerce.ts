@@ -11,6 +11,7 @@ import {
   type ExportRow,
   escapeForPlatform,
   getExportSku,
+  isAwaitingLaunch,
   numberCells,
   toTable,
 } from './export-rows.ts'
@@ -92,7 +93,7 @@ function buildVariableRows(group: ExportGroup, listing: ShopListing, parentSku: 
 function getListingCells({ listing, title, imageUrls }: ExportGroup): ExportRow<string> {
   return {
     Name: toCell(title),
-    Published: listing?.isDraft ? -1 : 1,
+    Published: listing?.isDraft || isAwaitingLaunch(listing) ? -1 : 1,
     // WooCommerce would read `\n` as a line break, and an import `\,` as a comma.
     Description: escapeShortcodes(markdownToHtml(listing?.description ?? ''))
       .replaceAll('\\n', '\\\\n')

@@ -26,6 +26,7 @@ const fieldsIgnoredInCounts: readonly ProductField[] = [
   'variantImage',
   'position',
   'draft',
+  'awaitingLaunch',
   'visibility',
   'delivery',
   'requiresShipping',

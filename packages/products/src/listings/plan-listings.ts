@@ -120,9 +120,13 @@ function keepOtherVariants(
   if (others.length === 0) return imported
 
   const combinations = new Set(imported.variants.map(({ values }) => values.join('\n')))
-  const fitting = hasSameOptionNames(imported, existing)
-    ? others.filter(({ values }) => !combinations.has(values.map(toSingleLine).join('\n')))
-    : []
+  const { isMerged, hasOrderColumns } = imported.gaps
+  const hasRenamedOptions =
+    isMerged && imported.options.length > 0 && imported.options.length === existing.options.length
+  const fitting =
+    hasSameOptionNames(imported, existing) || hasRenamedOptions
+      ? others.filter(({ values }) => !combinations.has(values.map(toSingleLine).join('\n')))
+      : []
   const kept = new Set(fitting.slice(0, maxListingVariants - imported.variants.length))
   for (const { name } of others.filter(variant => !kept.has(variant))) {
     notes.push(['listed separately because they no longer fit their product', quoteValue(name)])
@@ -137,9 +141,10 @@ function keepOtherVariants(
       (kept.has(variant) ? { name: variant.name, values: [...variant.values] } : []),
   )
   const variants = [...new Set([...staying, ...imported.variants])]
-  const options = imported.options.map(({ name }, index) => {
+  const options = imported.options.map(({ name, values: fileOrder }, index) => {
     const used = new Set(variants.map(({ values }) => values[index] as string))
-    const known = existing.options[index]?.values.filter(value => used.has(value)) ?? []
+    const shopOrder = existing.options[index]?.values.filter(value => used.has(value)) ?? []
+    const known = isMerged && hasOrderColumns ? fileOrder : shopOrder
     return { name, values: [...new Set([...known, ...used])] }
   })
 

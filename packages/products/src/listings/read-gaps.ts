@@ -36,6 +36,8 @@ export function readGaps(
     hasFirstRow: findFirstRow(table, read),
     isLoneRow: variantCount === 1,
     isOwnExport: isOwnExport(table),
+    isFromPlatform: isFromPlatform(table),
+    isMerged: rows.some(row => row.unedited !== undefined),
     handle: read('listing'),
     title: findTitleSource(table, read, options.length > 0),
     gallery: read('images'),
@@ -47,6 +49,36 @@ export function readGaps(
     }),
     hasOrderColumns: columns.optionOrder.length >= options.length,
   }
+}
+
+/** The gaps of a row that has nothing but a product's own cells. */
+export function createPlainGaps(): ListingGaps {
+  return {
+    hasFirstRow: null,
+    isLoneRow: true,
+    isOwnExport: false,
+    isFromPlatform: false,
+    isMerged: false,
+    handle: 'missing',
+    title: 'derived',
+    gallery: 'missing',
+    emptyFields: [],
+    optionColumns: [],
+    options: [],
+    hasOrderColumns: false,
+  }
+}
+
+function isFromPlatform({
+  format,
+  columns,
+  isFromWooCommerce,
+  isFromSquare,
+  isFromSumUp,
+  hasExportIds,
+}: ProductTable): boolean {
+  const hasPlatformColumns = columns.enabled.length > 0 || columns.choices.length > 0
+  return format === 'shopify' || isFromWooCommerce || isFromSquare || isFromSumUp || hasExportIds || hasPlatformColumns
 }
 
 function findFirstRow({ format }: ProductTable, read: FieldReader): boolean | null {

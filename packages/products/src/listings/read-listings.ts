@@ -15,6 +15,7 @@ import { readImageUrls } from './images.ts'
 import { type FileOption, missingValue, OptionReader } from './options.ts'
 import { readGaps } from './read-gaps.ts'
 import { ListingRemarks } from './remarks.ts'
+import { replaceRenamedValues } from './value-order.ts'
 
 /** A row whose product passed validation. */
 export interface ValidRow extends SelectedRow {
@@ -108,7 +109,8 @@ class ListingReader {
         options: options.map(({ name, order }, position) => {
           // WooCommerce also lists values that no variation has, often all of the shop's sizes.
           const used = new Set(variants.map(({ values }) => values[position] as string))
-          const all = [...new Set([...order, ...used])]
+          const mayBeRenamed = format === 'bazaar' && !gaps.isMerged
+          const all = [...new Set(mayBeRenamed ? replaceRenamedValues(order, [...used]) : [...order, ...used])]
           const keepsUnused = format === 'bazaar' && all.length <= maxListingVariants
 
           return { name, values: keepsUnused ? all : all.filter(value => used.has(value)) }

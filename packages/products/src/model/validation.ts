@@ -11,7 +11,7 @@ export interface RawProduct {
   rowError: string | null
   /** Set if the row has only this value, and lacks what a product needs. It then gets one error for all its cells. */
   loneValue?: string
-  /** Drafts are often unfinished, so one with an error is skipped instead of stopping the import. */
+  /** Drafts are often unfinished, so one with an error never stops an import. */
   isDraft?: boolean
   /** What to do if another row has the same name, instead of removing one. */
   duplicateFix?: string | null
@@ -34,6 +34,8 @@ export interface ImportedProduct {
   /** In a stock count, how much of `quantity` is in orders, which may be this shop's own. */
   committed?: number
   perCustomer?: number
+  /** Why the shop may not be able to sell it correctly. A new product is then a draft. */
+  doubt?: string
 }
 
 /** A placeholder for a value that couldn't be parsed. Its message says why. */
@@ -46,12 +48,12 @@ export interface ValidatedProducts {
   products: Map<number, ImportedProduct>
   /** The errors in all other products, such as `row 5: the price is missing`. */
   errors: string[]
-  /** The drafts that have errors. */
-  skippedDrafts: ImportNote[]
+  /** The first error of each draft that has any. */
+  draftErrors: string[]
 }
 
 export function validateProducts(rawProducts: readonly RawProduct[], decimals: number): ValidatedProducts {
-  const result: ValidatedProducts = { products: new Map(), errors: [], skippedDrafts: [] }
+  const result: ValidatedProducts = { products: new Map(), errors: [], draftErrors: [] }
   const entries = rawProducts.map(raw => ({ raw, product: normalizeProduct(raw) }))
 
   // Of two products with the same name, a draft is the one to go. Duplicating a product makes a draft with its SKU.
@@ -69,7 +71,7 @@ export function validateProducts(rawProducts: readonly RawProduct[], decimals: n
     }
 
     if (errors.length === 0) result.products.set(index, product)
-    else if (raw.isDraft) result.skippedDrafts.push([phrase('drafts skipped'), `${raw.location} (${errors[0]})`])
+    else if (raw.isDraft) result.draftErrors.push(`${raw.location}: ${errors[0]}`)
     else result.errors.push(...errors.map(error => `${raw.location}: ${error}`))
   }
 

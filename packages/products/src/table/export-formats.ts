@@ -70,6 +70,7 @@ export const anyOf = (words: string): string => `(?:${words.trim().split(/\s+/).
  */
 export const headerAliases = {
   choices: [],
+  checksums: ['bazaarchecksums'],
   sku: [
     'sku variantsku artikelnummer artikelnr itemno itemnumber articleno articlenumber ugs defaultcode',
     'reference referenz referencia riferimento referentie internalreference internereferenz referenceinterne referenciainterna riferimentointerno',

@@ -56,6 +56,7 @@ export const listingHeaderAliases = {
     const header = column.replaceAll(' ', '')
     return [`${header} metabazaar${header} ${otherColumns}`]
   }),
+  awaitingLaunch: ['awaitinglaunch metabazaarawaitinglaunch'],
   optionName: [
     'option#name optionset# attribute#name attribut#name nombredelatributo# nomdelattribut# attributo#nome attribuut#naam nomedoatributo# atributo#nome',
   ],

@@ -1,5 +1,6 @@
+import { isBeforeLaunch, parseLaunchTime } from '@bazaar/contract/store/launch-time'
 import { parseAmount } from '../model/amount.ts'
-import { isNoOrZero, yesPattern } from '../model/cell-values.ts'
+import { isNoOrZero, noPattern, toSingleLine, yesPattern } from '../model/cell-values.ts'
 import { isVariationRow, type RowGroup } from './groups.ts'
 import type { ProductRow, ProductTable } from './table.ts'
 import type { AnswerReader } from './yes-no-answers.ts'
@@ -7,6 +8,9 @@ import { readStatus } from './yes-no-columns.ts'
 
 /** What Square, WooCommerce, and PrestaShop write for a product that their store doesn't show. */
 const hiddenPattern = /^(?:hidden|unavailable|none|nowhere|not visible|pending)\b/i
+
+/** How Bazaar's exports for Shopify and WooCommerce write a draft. */
+const isExportedDraft = (text: string): boolean => /^(?:draft|-1)$/.test(text) || noPattern.test(text)
 
 /** Reads whether the old shop sold a row, and whether it showed it. */
 export class StatusReader {
@@ -23,8 +27,10 @@ export class StatusReader {
     const { format } = this.#table
     if (yesPattern.test(row.get('archived'))) return 'inactive'
 
-    const inherited = format === 'shopify' ? group.head.getAll('published') : []
-    const published = row.getAll('published').map((text, index) => text || inherited[index] || '')
+    const readPublished = (source: ProductRow) =>
+      source.getAll('published').map(text => (isExportedDraft(text) && this.#isAwaitingLaunch(source) ? '1' : text))
+    const inherited = format === 'shopify' ? readPublished(group.head) : []
+    const published = readPublished(row).map((text, index) => text || inherited[index] || '')
     const isUnpublishedRow = published.some(isUnpublished)
 
     if (format === 'shopify' && isUnpublishedRow) {
@@ -33,7 +39,7 @@ export class StatusReader {
     }
 
     if (format === 'woocommerce') {
-      const hasDraftHead = isUnpublished(group.head.get('published'))
+      const hasDraftHead = isUnpublished(readPublished(group.head)[0] ?? '')
       // A variation can be switched off by itself, with 0. Those of a draft have -1.
       const isSwitchedOff = isVariationRow(row) && isUnpublishedRow && (!hasDraftHead || isNoOrZero(published[0] ?? ''))
       if (isSwitchedOff) return 'inactive'
@@ -45,6 +51,13 @@ export class StatusReader {
     const status = this.#groupStatuses.get(group) ?? this.#readGroup(group)
     this.#groupStatuses.set(group, status)
     return status === 'active' && this.#isWithheld(row, group) ? 'inactive' : status
+  }
+
+  /** Whether a row is a draft only because of its launch time. The other platform's seller may have hidden it since. */
+  #isAwaitingLaunch(row: ProductRow): boolean {
+    const opens = parseLaunchTime(row.get('opens'))
+    const isMarked = opens !== null && yesPattern.test(row.get('awaitingLaunch'))
+    return isMarked && (this.#table.isThirdPartyExport || isBeforeLaunch(opens, Date.now()))
   }
 
   #isWithheld(row: ProductRow, group: RowGroup): boolean {
@@ -62,6 +75,13 @@ export class StatusReader {
 
     return isMarked || wasHidden || isWithheld ? 'draft' : 'active'
   }
+}
+
+/** A launch time that can't be read counts as one that is still to come. */
+export function hasLaunched({ rows }: RowGroup): boolean {
+  const text = toSingleLine(rows.find(row => row.get('opens') !== '')?.get('opens') ?? '')
+  const opens = parseLaunchTime(text)
+  return opens === null ? text === '' : !isBeforeLaunch(opens, Date.now())
 }
 
 /** Whether a product isn't for sale. WooCommerce writes 1 for a published product and other numbers for drafts. */

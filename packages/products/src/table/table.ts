@@ -84,6 +84,12 @@ export interface ProductRow {
   loneValue: string | null
   /** The row above that names this variation's product, if the file gives it no name of its own. */
   namedRow?: ProductRow
+  /** Set if the row is from this shop's own spreadsheet, and its unedited cells have the shop's present values. */
+  unedited?: UneditedNumbers
+  /** The cells as the file has them. */
+  cells: readonly string[]
+  /** Returns a copy of the row with other cells. */
+  withCells(cells: readonly string[]): ProductRow
   /** Returns the row's values in all columns of a field, such as a variant's size and color. */
   getAll(field: ProductField): string[]
   /** Returns the row's value for a field such as `price`, or '' if the table has no column for that field. */
@@ -94,6 +100,14 @@ export interface ProductRow {
   getCell(column: number): string
   /** Returns the items in a column that holds one of WooCommerce's lists. */
   getList(column: number): string[]
+}
+
+/** These bypass the cells, since a file has its own way to write numbers. */
+interface UneditedNumbers {
+  /** The shop's price, or null if the cell was edited. */
+  price: number | null
+  quantity: boolean
+  perCustomer: boolean
 }
 
 /** Thrown if nothing is wrong with a file's headers, except that no table has both names and prices. */
@@ -278,12 +292,9 @@ function* iterateRows(sheet: Sheet, header: HeaderRow): Generator<ProductRow> {
   }
 }
 
-function createRow(
-  { priceAt }: Sheet,
-  { columns, isEscaped }: HeaderRow,
-  cells: readonly string[],
-  index: number,
-): ProductRow {
+function createRow(sheet: Sheet, header: HeaderRow, cells: readonly string[], index: number): ProductRow {
+  const { priceAt } = sheet
+  const { columns, isEscaped } = header
   const readText = (cell = '', lineBreak = ' ') => {
     const text = unescapeSpreadsheetText(cell)
     return decodeHtmlEntities(isEscaped ? decodeWooCommerceLines(text, lineBreak) : text)
@@ -308,6 +319,8 @@ function createRow(
     row: index + 1,
     rowError: null,
     loneValue: values.length === 1 ? readText(values[0]) : null,
+    cells,
+    withCells: others => createRow(sheet, header, others, index),
     getAll,
     get: field => getAll(field)[0] ?? '',
     getSource: field => unescapeSpreadsheetText(cells[columns[field][0] ?? -1] ?? ''),

@@ -1,5 +1,5 @@
 import { phrase } from '../model/phrase.ts'
-import { formatImportNotes, type ImportNote, quoteValue } from '../model/validation.ts'
+import { quoteValue } from '../model/validation.ts'
 import { findUnknownColumns } from './columns.ts'
 import type { SelectedRow } from './select-rows.ts'
 import type { ProductTable } from './table.ts'
@@ -28,8 +28,7 @@ export function findVisibilityWarnings(table: ProductTable, rows: readonly Selec
   const published = rows.filter(({ isDraft }) => !isDraft)
   const getCells = (column: number) => published.map(({ row, group }) => answers.readCell(row, group, column))
 
-  const unclear = table.format === 'spreadsheet' ? warnOfUnclearCells(table, published, getCells) : []
-  return [...warnOfUnusedColumns(table, getCells), ...unclear]
+  return warnOfUnusedColumns(table, getCells)
 }
 
 function warnOfUnusedColumns(table: ProductTable, getCells: CellSource): string[] {
@@ -56,26 +55,29 @@ function warnOfUnusedColumns(table: ProductTable, getCells: CellSource): string[
   ]
 }
 
-function warnOfUnclearCells(table: ProductTable, rows: readonly SelectedRow[], getCells: CellSource): string[] {
-  const { columns, headers } = table
+/** Finds the rows that a column about visibility neither shows nor hides, each with that column's heading. */
+export function findUnmarkedRows(table: ProductTable, rows: readonly SelectedRow[]): Map<SelectedRow, string> {
+  const { columns, headers, format } = table
+  const unmarked = new Map<SelectedRow, string>()
+  if (format !== 'spreadsheet') return unmarked
 
-  const notes = [...columns.published, ...columns.visibility, ...getShowingColumns(table)].flatMap(column => {
-    const cells = getCells(column)
+  const answers = new AnswerReader(table)
+  const published = rows.filter(({ isDraft }) => !isDraft)
+
+  for (const column of [...columns.published, ...columns.visibility, ...getShowingColumns(table)]) {
+    const cells = published.map(({ row, group }) => answers.readCell(row, group, column))
     const values = [...new Set(cells)].filter(text => text !== '')
     const unclear = new Set(values.filter(text => readStatus(text) === null && !inStockPattern.test(text)))
 
     // Beside check marks, an empty cell may mean no.
     if (values.some(text => readYesOrNo(text) === true)) unclear.add('')
 
-    const label = phrase('for sale although the column {heading} is unclear (write "no" to hide a product)', {
-      heading: quoteValue(headers[column]),
-    })
-    return rows.flatMap(({ row, title }, index): ImportNote[] =>
-      unclear.has(cells[index] ?? '') ? [[label, quoteValue(title || row.get('sku'))]] : [],
-    )
-  })
+    for (const [index, row] of published.entries()) {
+      if (unclear.has(cells[index] ?? '')) unmarked.set(row, headers[column] ?? '')
+    }
+  }
 
-  return formatImportNotes(notes)
+  return unmarked
 }
 
 /** `Archived`, `Show on POS`, and `Variant visible` don't say that a product belongs in the online store. */

@@ -2,7 +2,7 @@ import type { Listing, Product } from '@bazaar/contract'
 import { maxProductsPerPage } from '@bazaar/contract/api/limits'
 import { looksLikeSample } from '@bazaar/contract/rules/samples'
 import { maxListingsPerRequest } from '@bazaar/contract/store/listing-rules'
-import { apiGetAll } from '../../shared/api.ts'
+import { apiGet, apiGetAll } from '../../shared/api.ts'
 import { archivedProducts } from '../state/product-state.ts'
 import { syncProducts } from '../state/product-sync.ts'
 
@@ -22,12 +22,13 @@ export async function fetchProductsAndListings(): Promise<ProductsAndListings> {
 
 export interface ImportCatalog extends ProductsAndListings {
   archived: Product[]
+  exportId: string | null
 }
 
 /** Loads everything that an import is compared with. */
 export async function fetchImportCatalog(): Promise<ImportCatalog> {
-  const [catalog] = await Promise.all([fetchProductsAndListings(), syncProducts()])
-  return { ...catalog, archived: listRestorableProducts() }
+  const [catalog, { data }] = await Promise.all([fetchProductsAndListings(), apiGet('/page/export-id'), syncProducts()])
+  return { ...catalog, archived: listRestorableProducts(), exportId: data.exportId }
 }
 
 /** An archived sample's stock was never real, so a product with its name counts as new. */

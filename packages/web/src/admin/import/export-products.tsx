@@ -1,6 +1,7 @@
 import { type ExportTarget, exportProductsCsv, exportTargets } from '@bazaar/products'
 import { selectExportedListings } from '@bazaar/products/apply'
 import { useState } from 'preact/hooks'
+import { requestWithRetry } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
 import { useAction } from '../../shared/ui/hooks.ts'
 import { decimalSeparator } from '../state/format.ts'
@@ -37,7 +38,10 @@ function ExportProductsDialog({ onClose }: { onClose: () => void }) {
   const download = async () => {
     const { products, listings } = await fetchProductsAndListings()
     const shopUrl = externalUrl.peek() ?? baseUrl
-    const details = { listings: selectExportedListings(listings), shopUrl }
+    const exportId = isSpreadsheet
+      ? (await requestWithRetry('POST', '/page/export-id', { isRepeatable: true })).data.exportId
+      : null
+    const details = { listings: selectExportedListings(listings), shopUrl, exportId }
     const csv = exportProductsCsv(products, target, isSpreadsheet ? decimalSeparator : undefined, details)
 
     downloadCsv(isSpreadsheet ? 'products.csv' : `products-${target}.csv`, csv)

@@ -10,6 +10,7 @@ import { storeInfo } from '../state/store-info.ts'
 import { Button, ButtonLink } from '../ui/button.tsx'
 import { getErrorMessages } from '../ui/error-messages.ts'
 import { Card, Notice, PageHeader } from '../ui/layout.tsx'
+import { Reminders } from './messages.tsx'
 import type { EndedImport, RunningImport } from './run-import.ts'
 import { currentUpload } from './upload.ts'
 
@@ -63,7 +64,7 @@ export function ImportOutcome({ run }: { run: EndedImport }) {
     )
   }
 
-  const { result, productCount, skippedImageCount } = run
+  const { result, productCount, skippedImageCount, reminders } = run
   const { rejections, shortages, imageCount, imageFailures } = result
   const isIncomplete = rejections.length + imageFailures.length + skippedImageCount > 0
   const summary = [
@@ -80,6 +81,7 @@ export function ImportOutcome({ run }: { run: EndedImport }) {
       />
       <div class="stack">
         <NextSteps />
+        <Reminders messages={reminders} />
         {shortages.size > 0 && <ShortageNotices />}
         {rejections.length > 0 && <Rejections messages={rejections} />}
         {imageFailures.length > 0 && <ImageFailures failures={imageFailures} />}

@@ -1,3 +1,4 @@
+import { looksLikeSample } from '@bazaar/contract/rules/samples'
 import type { ImportPlan, ShopListing } from '@bazaar/products'
 import { applyImport, type ImportProgress, type ImportResult } from '@bazaar/products/apply'
 import { signal } from '@preact/signals'
@@ -5,6 +6,7 @@ import { ApiRequestError } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
 import { createMissingThumbnails } from '../images/thumbnails.ts'
 import { getStockCorrections } from '../state/product-api.ts'
+import { archivedProducts } from '../state/product-state.ts'
 import { buildHref, navigate, replaceRoute, route } from '../state/router.ts'
 import { remainingSampleProducts } from '../state/sample-products.ts'
 import { showToast } from '../ui/toast-state.ts'
@@ -17,7 +19,13 @@ export interface RunningImport {
 }
 
 export type EndedImport =
-  | { state: 'finished'; result: ImportResult; productCount: number; skippedImageCount: number }
+  | {
+      state: 'finished'
+      result: ImportResult
+      productCount: number
+      skippedImageCount: number
+      reminders: readonly string[]
+    }
   | { state: 'interrupted'; error: ApiRequestError }
 
 /** The latest import in this tab. It lives outside the view, so it continues while the user looks at other screens. */
@@ -30,6 +38,8 @@ export interface ConfirmedImport {
   shopListings: readonly ShopListing[]
   /** How many products the user was told would change. A listing with variants counts once. */
   productCount: number
+  /** What stays off sale or unchanged, for the result to repeat. */
+  reminders?: readonly string[]
   shouldRemoveSamples: boolean
   shouldDownloadImages: boolean
 }
@@ -74,12 +84,15 @@ async function applyConfirmedImport(
   onProgress: (progress: RunningImport['progress']) => void,
   signal: AbortSignal,
 ): Promise<EndedImport> {
-  const { plan, shopListings, productCount, shouldRemoveSamples, shouldDownloadImages } = confirmed
+  const { plan, shopListings, productCount, reminders = [], shouldRemoveSamples, shouldDownloadImages } = confirmed
   const sampleProducts = shouldRemoveSamples ? remainingSampleProducts.peek() : []
   const samples = new Set(sampleProducts.map(({ name }) => name))
 
   // A new product with the name of an active or archived sample must not inherit the sample's stock.
-  const withStock = plan.changes.map(change => (samples.has(change.name) ? { quantity: 0, ...change } : change))
+  const archivedSamples = new Set([...archivedProducts.peek().values()].filter(looksLikeSample).map(({ name }) => name))
+  const withStock = plan.changes.map(change =>
+    samples.has(change.name) || archivedSamples.has(change.name) ? { quantity: 0, ...change } : change,
+  )
   const counts = [...plan.counts, ...(await getStockCorrections(withStock, sampleProducts))]
   for (const { name } of plan.changes) samples.delete(name)
 
@@ -93,5 +106,5 @@ async function applyConfirmedImport(
 
   const failedUrls = new Set(result.imageFailures.map(({ url }) => url))
   const skippedImageCount = Math.max(0, plan.downloads.length - result.imageCount - failedUrls.size)
-  return { state: 'finished', result, productCount, skippedImageCount }
+  return { state: 'finished', result, productCount, skippedImageCount, reminders }
 }

@@ -1,0 +1,90 @@
+/** Finds the products that the shop may not be able to sell correctly. */
+import { isNoOrZero, yesPattern } from '../model/cell-values.ts'
+import { phrase } from '../model/phrase.ts'
+import { type ImportedProduct, type ImportNote, quoteValue } from '../model/validation.ts'
+import { isOwnExport } from '../table/groups.ts'
+import type { SelectedRow } from '../table/select-rows.ts'
+import type { ProductTable } from '../table/table.ts'
+import { findUnmarkedRows } from '../table/visibility-warnings.ts'
+import { findRowsInOtherCurrency } from './price-notes.ts'
+
+const kindDoubts: [RegExp, string][] = [
+  [/^[\w-]{0,20}gift.?card$/i, phrase("Bazaar can't redeem gift cards")],
+  [/^(?:download(?:able)?|digital)$/i, phrase("Bazaar doesn't deliver downloads")],
+  [/^external$/i, phrase('sold on another website')],
+]
+
+/** Sets the `doubt` of the products, whose keys are indexes into `rows`. A JSON file has no table and no rows. */
+export function markDoubts(
+  products: ReadonlyMap<number, ImportedProduct>,
+  table: ProductTable | null,
+  rows: readonly SelectedRow[],
+  currency: string,
+): void {
+  if (table !== null && isFromBazaar(table)) return
+
+  const findRowDoubt = table && createDoubtFinder(table, rows, currency)
+  for (const [index, product] of products) {
+    const doubt = findRowDoubt?.(rows[index] as SelectedRow) ?? (product.price === 0 ? phrase('the price is 0') : null)
+    if (doubt !== null) product.doubt = doubt
+  }
+}
+
+/** Removes the products that would become drafts, with all of their variants, and returns a note for each. */
+export function removeDoubtful(products: Map<number, ImportedProduct>, rows: readonly SelectedRow[]): ImportNote[] {
+  const notes: ImportNote[] = []
+
+  for (const variants of Map.groupBy(products, ([index]) => rows[index]?.group ?? index).values()) {
+    const reason = variants.find(([, { doubt }]) => doubt !== undefined)?.[1].doubt
+    if (reason === undefined) continue
+
+    for (const [index, { name }] of variants) {
+      products.delete(index)
+      notes.push([phrase('skipped because they would be drafts ({reason})', { reason }), quoteValue(name)])
+    }
+  }
+
+  return notes
+}
+
+function createDoubtFinder(
+  table: ProductTable,
+  rows: readonly SelectedRow[],
+  currency: string,
+): (row: SelectedRow) => string | undefined {
+  const inOtherCurrency = findRowsInOtherCurrency(table, rows, currency)
+  const unmarked = findUnmarkedRows(table, rows)
+
+  return row => {
+    const kinds = listKinds(table, row)
+    const [, kindDoubt] = kindDoubts.find(([pattern]) => kinds.some(kind => pattern.test(kind))) ?? []
+    if (kindDoubt !== undefined) return kindDoubt
+    if (inOtherCurrency.has(row)) return phrase("the price isn't in {currency}", { currency })
+
+    const heading = unmarked.get(row)
+    return heading && phrase('not marked for the store in the column {heading}', { heading: quoteValue(heading) })
+  }
+}
+
+/** A product without shipping goes on sale, because it may be a ticket. But Shopify's file marks a download only so. */
+export function findDeliveryNotes(table: ProductTable, rows: readonly SelectedRow[]): ImportNote[] {
+  if (table.isThirdPartyExport) return []
+
+  const isVirtual = (source: SelectedRow) =>
+    isNoOrZero(source.row.get('requiresShipping')) || listKinds(table, source).some(kind => /^virtual$/i.test(kind))
+  const label = phrase('virtual products, which you must deliver yourself')
+  return rows.filter(isVirtual).map(({ row, title }) => [label, quoteValue(title || row.get('sku'))])
+}
+
+/** A shop without product pages exports only a few columns, which had no checksums before 3.0. */
+function isFromBazaar(table: ProductTable): boolean {
+  const hasPlainColumns = /^name,title,price,quantity(?:,per customer)?$/.test(table.headers.join())
+  return hasPlainColumns || isOwnExport(table) || table.isThirdPartyExport || table.columns.checksums.length > 0
+}
+
+/** The items in WooCommerce's "Type", Square's "Item Type", and a spreadsheet's "Delivery". */
+function listKinds({ headers }: ProductTable, { row, group: { head } }: SelectedRow): string[] {
+  const isGiftCard = yesPattern.test(row.get('giftCard') || head.get('giftCard'))
+  const texts = [row.get('type'), row.get('delivery'), row.getCell(headers.indexOf('Item Type'))]
+  return [...(isGiftCard ? ['gift card'] : []), ...texts.flatMap(text => text.split(/, */))]
+}

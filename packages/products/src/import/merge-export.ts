@@ -1,0 +1,218 @@
+/**
+ * An exported spreadsheet is older than the shop. This turns it into the file that the seller would have if they had
+ * exported just now and made the same edits, so that importing it changes only what they edited.
+ */
+import { type ExportGroup, type ExportRow, getExportSku, groupForExport } from '../export/export-rows.ts'
+import { getListingCells, getVariantCells, toCell } from '../export/spreadsheet.ts'
+import { indexListingsBySku } from '../listings/match-listings.ts'
+import { mergeValueOrder } from '../listings/value-order.ts'
+import { normalizeKeyword, toSingleLine } from '../model/cell-values.ts'
+import { phrase } from '../model/phrase.ts'
+import type { ShopListing, ShopProduct } from '../model/types.ts'
+import { type ImportNote, quoteValue } from '../model/validation.ts'
+import { type CheckedColumn, checksumsHeading, matchesChecksum } from '../table/checksums.ts'
+import type { ProductField } from '../table/export-formats.ts'
+import type { ProductRow, ProductTable } from '../table/table.ts'
+import {
+  type ColumnPlaces,
+  type CurrentShop,
+  type ExportedRow,
+  findColumnPlaces,
+  readExportedRows,
+} from './exported-rows.ts'
+import { archivedLabel } from './off-sale.ts'
+
+/** An import recognizes the shop's own images by their paths, so any host will do. */
+const anyShopUrl = 'https://shop.invalid'
+
+/** The notes name the archived products, whose rows are left out, and the unedited cells that differ from the shop. */
+export function mergeExport(table: ProductTable, shop: CurrentShop): { table: ProductTable; notes: ImportNote[] } {
+  const places = findColumnPlaces(table)
+  const merger = new ExportMerger(table, places, shop)
+  const rows = merger.merge(readExportedRows(table, places, shop))
+
+  return { table: { ...table, rows }, notes: merger.notes }
+}
+
+/** A row, with its cells as they are to be imported. */
+interface MergedRow extends ExportedRow {
+  cells: string[]
+}
+
+class ExportMerger {
+  readonly notes: ImportNote[] = []
+  readonly #headers: readonly string[]
+  readonly #places: ColumnPlaces
+  readonly #archived: ReadonlySet<ShopProduct>
+  readonly #listingsBySku: ReadonlyMap<string, ShopListing>
+  readonly #groupsById = new Map<string, ExportGroup>()
+  /** What an export would have now for each active product. */
+  readonly #current = new Map<ShopProduct | undefined, { group: ExportGroup; cells: ExportRow<string> }>()
+
+  constructor({ headers }: ProductTable, places: ColumnPlaces, { products, archived, listings }: CurrentShop) {
+    this.#headers = headers
+    this.#places = places
+    this.#archived = new Set(archived)
+    this.#listingsBySku = indexListingsBySku(listings)
+
+    for (const group of groupForExport(products, { listings, shopUrl: anyShopUrl })) {
+      if (group.listing !== undefined) this.#groupsById.set(group.listing.id, group)
+      for (const variant of group.variants) {
+        this.#current.set(variant.product, { group, cells: getVariantCells(group, variant) })
+      }
+    }
+  }
+
+  merge(rows: readonly ExportedRow[]): ProductRow[] {
+    if (!rows.some(({ isOriginal }) => isOriginal)) return rows.map(({ row }) => row)
+
+    const merged = rows.map(row => ({ ...row, cells: this.#mergeOwnCells(row) }))
+    const byListing = Map.groupBy(merged, row => this.#findListingId(row) || this.#getListing(row) || row)
+
+    return [...byListing]
+      .flatMap(([id, members]) => this.#mergeListing(typeof id === 'string' ? id : '', members))
+      .map(row => this.#toProductRow(row))
+  }
+
+  /** Returns the row's cells with the shop's values in the unedited ones, leaving those of the listing for later. */
+  #mergeOwnCells(exported: ExportedRow): string[] {
+    const { row, product, checksums, isOriginal, edited } = exported
+    const cells = [...row.cells]
+    if (!isOriginal) return checksums === null ? cells : this.#cleanCopy(exported)
+
+    const sku = quoteValue(getExportSku(product as ShopProduct))
+    const current = this.#current.get(product)
+    if (current === undefined) this.notes.push([archivedLabel, sku])
+
+    const values = { ...current?.cells, ...(current && isFirstRow(exported) && getListingCells(current.group)) }
+    for (const [column, place] of this.#places) {
+      if (current === undefined || edited.has(column)) continue
+
+      const value = values[column.heading] ?? ''
+      if (!matchesChecksum(column, value, checksums?.cells.get(column)))
+        this.notes.push([this.#describeKept(place), sku])
+      if (column.isOfListing) cells[place] = ''
+      else if (!numberFields.includes(column.field)) cells[place] = String(value)
+    }
+
+    return cells
+  }
+
+  /** A copy with option values is a new variant, which mustn't bring back its listing's old details. */
+  #cleanCopy({ row, edited }: ExportedRow): string[] {
+    const cells = [...row.cells]
+    const hasValues = row.getAll('optionValue').some(text => text !== '')
+    const isInShopListing = this.#groupsById.has(normalizeKeyword(row.get('listing')))
+
+    for (const [column, place] of this.#places) {
+      const isInherited = hasValues ? column.isOfListing && isInShopListing : column.field === 'listing'
+      if (isInherited && !edited.has(column)) cells[place] = ''
+    }
+
+    return cells
+  }
+
+  #describeKept(place: number): string {
+    return phrase('the shop keeps its newer {heading} (to import unedited cells too, delete the column {checksums})', {
+      heading: quoteValue(this.#headers[place]),
+      checksums: quoteValue(checksumsHeading),
+    })
+  }
+
+  /** The listing that a row will be in. An archived size still names the listing that it was removed from. */
+  #findListingId(merged: MergedRow): string {
+    if (this.#findPlace('listing') === undefined) return this.#getListing(merged)?.id ?? ''
+    return normalizeKeyword(merged.row.withCells(merged.cells).get('listing'))
+  }
+
+  #getListing({ product }: ExportedRow): ShopListing | undefined {
+    return product && this.#listingsBySku.get(product.name)
+  }
+
+  /** Puts the rows in the shop's order, and gives the first one the cells of the whole listing. */
+  #mergeListing(id: string, members: readonly MergedRow[]): MergedRow[] {
+    const isArchived = ({ isOriginal, product }: MergedRow) => isOriginal && this.#archived.has(product as ShopProduct)
+    const active = members.filter(row => !isArchived(row))
+
+    // Rows that leave for a new listing take the old one's details along only if its first row is among them.
+    const group =
+      this.#groupsById.get(id) ??
+      this.#current.get(active.find(row => row.isOriginal && isFirstRow(row))?.product)?.group
+    const positions = new Map(group?.variants.map(({ product }, index) => [product as ShopProduct | undefined, index]))
+    const getPosition = ({ product }: MergedRow) => positions.get(product) ?? positions.size
+    const rows = active.toSorted((a, b) => getPosition(a) - getPosition(b))
+
+    const first = rows.find(({ isOriginal }) => isOriginal)
+    if (group === undefined || first === undefined) return rows
+
+    const current = getListingCells(group)
+    for (const [column, place] of this.#places) {
+      if (!column.isOfListing) continue
+
+      const edits = members
+        .filter(({ isOriginal, edited, cells }) => edited.has(column) && (isOriginal || cells[place]))
+        .map(({ cells }) => cells[place] ?? '')
+      first.cells[place] = edits.find(Boolean) ?? edits[0] ?? formatCell(current[column.heading] ?? '')
+      if (column.field === 'optionOrder') this.#mergeOrder(column, group, rows, first)
+      if (column.field === 'images' && edits.length > 0) this.#clearUneditedImages(rows)
+    }
+
+    return rows
+  }
+
+  #mergeOrder(
+    { option = 0 }: CheckedColumn,
+    { listing }: ExportGroup,
+    rows: readonly MergedRow[],
+    first: MergedRow,
+  ): void {
+    const orderPlace = this.#findPlace('optionOrder', option) as number
+    const valuePlace = this.#findPlace('optionValue', option)
+    if (listing === undefined || valuePlace === undefined) return
+
+    const readCell = ({ row, cells }: MergedRow, place: number) => row.withCells(cells).getCell(place)
+    const fileValues = rows.map(row => ({ name: row.product?.name, value: toSingleLine(readCell(row, valuePlace)) }))
+    const listed = readCell(first, orderPlace)
+      .split(/[\r\n]/)
+      .map(toSingleLine)
+    const order = mergeValueOrder(listing, option - 1, fileValues, listed)
+
+    for (const row of rows) row.cells[orderPlace] = row === first ? toCell(order.join('\n')) : ''
+  }
+
+  /** A variant's image would otherwise put a photo back that the seller has removed from the gallery. */
+  #clearUneditedImages(rows: readonly MergedRow[]): void {
+    const place = this.#findPlace('variantImage')
+    for (const row of rows) {
+      if (place !== undefined && row.isOriginal && !isEdited(row, 'variantImage')) row.cells[place] = ''
+    }
+  }
+
+  #findPlace(field: ProductField, option?: number): number | undefined {
+    return [...this.#places].find(([column]) => column.field === field && column.option === option)?.[1]
+  }
+
+  #toProductRow(merged: MergedRow): ProductRow {
+    const { row, cells, product, isOriginal } = merged
+    const result = { ...row.withCells(cells), rowError: row.rowError }
+    if (!isOriginal || product === undefined) return result
+
+    const price = isEdited(merged, 'price') ? null : product.price
+    const unedited = { price, quantity: !isEdited(merged, 'quantity'), perCustomer: !isEdited(merged, 'perCustomer') }
+    return { ...result, unedited }
+  }
+}
+
+/** The fields in a row's `unedited`. */
+const numberFields: readonly ProductField[] = ['price', 'quantity', 'perCustomer']
+
+const isEdited = ({ edited }: ExportedRow, field: ProductField): boolean =>
+  [...edited].some(column => column.field === field)
+
+/** Whether the export had the cells of the whole listing in this row. */
+const isFirstRow = ({ checksums }: ExportedRow): boolean =>
+  [...(checksums?.cells ?? [])].some(([{ isOfListing }, checksum]) => isOfListing && checksum !== '')
+
+/** A fourth decimal keeps a number such as 1.125 from being read as 1125. */
+const formatCell = (value: string | number): string =>
+  typeof value === 'string' ? value : String(value).replace(/\.\d{3}$/, '$&0')
