@@ -141,3 +141,19 @@ t.test('a store sells samples only in test mode', async t => {
   t.hasStrict(await shop.requestOrThrow('GET', '/products/Whale'), { title: 'Blue whale' })
   t.equal(await getCheckoutStatus('Whale'), 200)
 })
+
+t.test("the shop's first own product takes the samples out of the exports", async t => {
+  const shop = new TestShop(t, { args })
+  await shop.up()
+  await order(shop, 'Tux')
+  const exportProducts = () => shop.runOrThrow('products', 'export', '-')
+  const exportOrders = () => shop.runOrThrow('orders', '--csv', '-')
+  t.match(await exportProducts(), 'Whale')
+  t.match(await exportOrders(), ',placed,buy,Tux,')
+
+  await shop.requestOrThrow('PUT', '/products/Fox', { title: 'Red fox' })
+  const exported = await exportProducts()
+  t.strictSame([exported.trim().split('\n').length, exported.includes('Red fox')], [2, true])
+  t.match(await exportOrders(), ',void,buy,Tux,')
+  t.equal((await shop.requestOrThrow('GET', '/orders/1')).isVoidSample, true)
+})

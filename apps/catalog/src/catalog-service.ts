@@ -7,11 +7,12 @@ import {
   hasRemoteLeader,
   type SeedProduct,
   type SettingValues,
+  seedKeyPrefix,
 } from '@bazaar/contract'
 import { buildCatalogApp } from './app.ts'
 import { openAppliedList } from './applied-list.ts'
 import { Catalog } from './catalog.ts'
-import { priceImportKeyPrefix, seedKeyPrefix } from './catalog-product.ts'
+import { priceImportKeyPrefix } from './catalog-product.ts'
 import { ChangeFeed } from './change-feed.ts'
 import { CatalogCommandSender } from './command-sender.ts'
 import { LogFollower } from './log-follower.ts'

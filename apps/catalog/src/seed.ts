@@ -11,6 +11,7 @@ import {
   type SeedChanges,
   SeedProduct,
   sampleProducts,
+  seedKeyPrefix,
   sleep,
 } from '@bazaar/contract'
 import { indexByDecodedName } from '@bazaar/contract/rules/html-entities'
@@ -18,7 +19,7 @@ import { ConfigError, createValidator } from '@bazaar/service'
 import Type from 'typebox'
 import type { AppliedList } from './applied-list.ts'
 import type { Catalog } from './catalog.ts'
-import { type CatalogProduct, priceImportKeyPrefix, seedKeyPrefix, titleImportKeyPrefix } from './catalog-product.ts'
+import { type CatalogProduct, priceImportKeyPrefix, titleImportKeyPrefix } from './catalog-product.ts'
 import { buildCommandKey, type CatalogCommandSender, splitIntoRequests } from './command-sender.ts'
 import type { ProductStore } from './product-store.ts'
 

@@ -1,5 +1,5 @@
 import { resolve } from 'node:path'
-import { dayMs, maxQuantity, toLocalDate } from '@bazaar/contract'
+import { BazaarError, dayMs, maxQuantity, toLocalDate } from '@bazaar/contract'
 import {
   type ExportTarget,
   estimateDaysOfStock,
@@ -7,7 +7,7 @@ import {
   exportTargets,
   salesLookbackDays,
 } from '@bazaar/products'
-import { selectExportedListings } from '@bazaar/products/apply'
+import { selectExportedListings, selectExportedProducts } from '@bazaar/products/apply'
 import {
   alignLeft,
   booleanOption,
@@ -105,10 +105,13 @@ export const productsCommand = defineCommand({
 
 async function exportProducts(shop: ShopConnection, target: ExportTarget): Promise<string> {
   const shopInfo = await fetchShopInfo(shop.requester)
+  if (!shopInfo.isLoaded) throw new BazaarError('NO_QUORUM', 'the shop is still starting; try again')
+
   const shopUrl = shopInfo.address ?? shop.status.url
   const [products, listings] = await Promise.all([fetchAllProducts(shop), fetchAllListings(shop)])
+  const exported = selectExportedProducts(products, shopInfo)
   const exportId = target === 'spreadsheet' ? await fetchExportId(shop, 'POST') : null
-  return exportProductsCsv(products, target, undefined, {
+  return exportProductsCsv(exported, target, undefined, {
     listings: selectExportedListings(listings),
     shopUrl,
     exportId,

@@ -1,10 +1,10 @@
-import { type OrderDetails, type ShopTimeZone, sumLineItems } from '@bazaar/contract'
+import { type OrderDetails, type OrderWithBuyer, type ShopTimeZone, sumLineItems } from '@bazaar/contract'
 import { isFreeReplacement } from '@bazaar/contract/rules/replacements'
 import { getDisplayZone } from '@bazaar/contract/util/days'
 import { createLocalTimeFormatter, escapeSpreadsheetText, formatCsv, formatCsvRows } from '@bazaar/products'
 
 /** There must be at least one page, even an empty one, or the CSV file gets no header. */
-type OrderPages = AsyncIterable<readonly OrderDetails[]>
+type OrderPages = AsyncIterable<readonly OrderWithBuyer[]>
 
 const csvHeader =
   'order,time,state,type,product,quantity,price,total,returned,key,reference,packed,refunded,time zone'.split(',')
@@ -32,11 +32,12 @@ export async function* streamOrdersJson(pages: OrderPages): AsyncGenerator<strin
   yield isFirst ? '[]\n' : ']\n'
 }
 
-function buildRows(orders: readonly OrderDetails[], zone: ShopTimeZone): (string | number)[][] {
+function buildRows(orders: readonly OrderWithBuyer[], zone: ShopTimeZone): (string | number)[][] {
   const formatTime = createLocalTimeFormatter(zone)
 
   return orders.flatMap(order => {
-    const { number, createdAt, state, key = '', reference = '', packed = '' } = order
+    const { number, createdAt, key = '', reference = '', packed = '' } = order
+    const state = order.isVoidSample ? 'void' : order.state
     const leadingCells = [number, createdAt === null ? '' : formatTime(createdAt), state]
     const trailingCells = [escapeSpreadsheetText(key), escapeSpreadsheetText(reference), String(packed)]
     const zoneName = createdAt === null ? '' : getDisplayZone(Date.parse(createdAt), zone)

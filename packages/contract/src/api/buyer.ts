@@ -144,6 +144,10 @@ export const OrderWithBuyer = Type.Object(
     note: Type.Optional(Type.String({ description: "The staff note. It's erased together with the buyer." })),
     withdrawnItems: optional(Type.Array(WithdrawnItems), 'What the buyer named in partial withdrawals.'),
     isErased: Type.Optional(Type.Literal(true, { description: "The buyer's data has been erased." })),
+    isVoidSample: optional(
+      Type.Literal(true),
+      'An order of samples without a payment, in a shop that has its own products. Reports leave it out.',
+    ),
     isReplacementOnHold: optional(
       Type.Literal(true),
       "Don't ship this replacement: its original is canceled, fully refunded, disputed, or withdrawn.",

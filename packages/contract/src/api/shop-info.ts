@@ -31,5 +31,7 @@ export interface ShopInfo {
   hasControl: boolean
   /** The names of the active products that are samples. */
   samples: readonly string[]
+  /** True if the shop has a product that isn't a sample, even an inactive one. */
+  hasOwnProducts: boolean
   now: number
 }

@@ -22,7 +22,7 @@ export function getSamplePrice(name: string): number | undefined {
 
 /**
  * Whether a product has a sample's name and price, and no title. That doesn't prove that it is a sample, because the
- * owner may sell a `Kite` for 12.00 too. The catalog's `isSample` decides.
+ * owner may sell a `Kite` for 12.00 too. `isSample` decides.
  */
 export function looksLikeSample({ name, price, title }: { name?: string; price?: number; title?: string }): boolean {
   return title === undefined && price !== undefined && price === samplePrices.get(name ?? '')

@@ -1,6 +1,7 @@
 export { applyImport, countPlannedChanges, type ImportResult } from './apply-import.ts'
 export { runWithConcurrency } from './concurrency.ts'
 export { selectExportedListings } from './exported-listings.ts'
+export { selectExportedProducts } from './exported-products.ts'
 export { listImageHosts, reuseImportedImages, type SourcedListing } from './image-sources.ts'
 export type { ImageFailure } from './import-images.ts'
 export type { ImportProgress, ImportRequest, ImportResponse, ImportTarget, StoredImageResult } from './target.ts'

@@ -65,7 +65,7 @@ function readPage(
     const order = ledger.readOrder(number) as LoggedOrder
     if (!matches(order)) continue
 
-    orders.push(size.add(ledger.orderedTitles.addToOrder(order)))
+    orders.push(size.add(ledger.describeOrder(order)))
     lineCount += order.lines.length
   }
 

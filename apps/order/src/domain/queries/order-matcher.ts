@@ -82,7 +82,11 @@ function createConditions(
     })),
     reference: ifSet(filters.reference, text => ({ matches: order => matchesReference(order.reference, text) })),
     customer: ifSet(filters.customer, text => ({ matches: order => matchesText(order.customer, text) })),
-    payment: ifSet(filters.payment, id => ({ matches: order => order.data?.payment === id })),
+    payment: ifSet(filters.payment, id => ({
+      // A sample order has no payment, so a benchmark's orders needn't be read.
+      mayMatch: number => !ledger.isSampleOrder(number),
+      matches: order => order.data?.payment === id,
+    })),
     // It only loosens `reference` and `customer`.
     alike: undefined,
     product: ifSet(filters.product, product => {

@@ -20,6 +20,7 @@ import { BitPackedColumn, binarySearch, Uint32Column } from '../../util/columns.
 import { type OrderFlag, OrderFlags } from './order-flags.ts'
 import { OrderSearchIndex } from './order-search-index.ts'
 import { ReservationQueue } from './reservation-queue.ts'
+import { SampleTable } from './sample-table.ts'
 import { StoreOrderIndex } from './store-order-index.ts'
 
 const orderStates: readonly OrderState[] = ['held', 'placed', 'expired', 'cancelled']
@@ -50,6 +51,7 @@ export class OrderTable {
   readonly #states = new BitPackedColumn(2)
   readonly #gaps: Gap[] = []
   readonly flags = new OrderFlags()
+  protected readonly samples = new SampleTable()
   readonly searchIndex: OrderSearchIndex
   readonly storeOrders: StoreOrderIndex
   readonly reservations = new ReservationQueue(number => this.getOrderState(number) === 'held')
@@ -95,6 +97,7 @@ export class OrderTable {
     this.#lastEntryIndexes.set(row, index)
     this.#states.set(row, orderStates.indexOf(state))
     this.ordersByState[state]++
+    this.samples.applyOrder(row, entry, previousState === null)
     if (entry.type !== 'order') return
 
     if (previousState === null) this.searchIndex.addOrder(entry)
@@ -306,6 +309,15 @@ export class OrderTable {
 
   hasFlag(flag: OrderFlag, number: number): boolean {
     return this.flags.has(flag, this.#getRow(number))
+  }
+
+  isSampleOrder(number: number): boolean {
+    return this.samples.isSampleOrder(this.#getRow(number))
+  }
+
+  /** Whether an existing order is a sample order in a shop that has its own products. */
+  isVoidSample(number: number): boolean {
+    return this.samples.isVoid(this.#getRow(number))
   }
 
   /** Yields the numbers of the orders above `cursor` if `step` is 1, or else of those below it. */

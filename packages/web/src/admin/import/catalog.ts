@@ -1,8 +1,9 @@
-import type { Listing, Product } from '@bazaar/contract'
+import type { Listing, Product, ShopInfo } from '@bazaar/contract'
 import { maxProductsPerPage } from '@bazaar/contract/api/limits'
 import { looksLikeSample } from '@bazaar/contract/rules/samples'
 import { maxListingsPerRequest } from '@bazaar/contract/store/listing-rules'
-import { apiGet, apiGetAll } from '../../shared/api.ts'
+import { ApiRequestError, apiGet, apiGetAll } from '../../shared/api.ts'
+import { t } from '../../shared/i18n.ts'
 import { archivedProducts } from '../state/product-state.ts'
 import { syncProducts } from '../state/product-sync.ts'
 
@@ -18,6 +19,13 @@ export async function fetchProductsAndListings(): Promise<ProductsAndListings> {
     apiGetAll(`/listings?limit=${maxListingsPerRequest}`),
   ])
   return { products, listings }
+}
+
+/** The page's own copy may be outdated, and a server that is still starting names no samples. */
+export async function fetchLoadedShopInfo(): Promise<ShopInfo> {
+  const { data } = await apiGet('/page/shop')
+  if (!data.isLoaded) throw new ApiRequestError('NO_QUORUM', t('The shop is still starting. Try again.'))
+  return data
 }
 
 export interface ImportCatalog extends ProductsAndListings {

@@ -1,5 +1,5 @@
 import { type ExportTarget, exportProductsCsv, exportTargets } from '@bazaar/products'
-import { selectExportedListings } from '@bazaar/products/apply'
+import { selectExportedListings, selectExportedProducts } from '@bazaar/products/apply'
 import { useState } from 'preact/hooks'
 import { requestWithRetry } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
@@ -11,7 +11,7 @@ import { Dialog, DialogActions } from '../ui/dialog.tsx'
 import { downloadCsv } from '../ui/download.ts'
 import { ErrorAlert } from '../ui/form.tsx'
 import { Notice } from '../ui/layout.tsx'
-import { fetchProductsAndListings } from './catalog.ts'
+import { fetchLoadedShopInfo, fetchProductsAndListings } from './catalog.ts'
 
 const targetLabels: Record<ExportTarget, { title: string; hint: string }> = {
   spreadsheet: { title: t('Spreadsheet'), hint: t('Edit it and import it again. Quantities are the units on hand.') },
@@ -37,12 +37,13 @@ function ExportProductsDialog({ onClose }: { onClose: () => void }) {
 
   const download = async () => {
     const { products, listings } = await fetchProductsAndListings()
+    const exported = selectExportedProducts(products, await fetchLoadedShopInfo())
     const shopUrl = externalUrl.peek() ?? baseUrl
     const exportId = isSpreadsheet
       ? (await requestWithRetry('POST', '/page/export-id', { isRepeatable: true })).data.exportId
       : null
     const details = { listings: selectExportedListings(listings), shopUrl, exportId }
-    const csv = exportProductsCsv(products, target, isSpreadsheet ? decimalSeparator : undefined, details)
+    const csv = exportProductsCsv(exported, target, isSpreadsheet ? decimalSeparator : undefined, details)
 
     downloadCsv(isSpreadsheet ? 'products.csv' : `products-${target}.csv`, csv)
     onClose()

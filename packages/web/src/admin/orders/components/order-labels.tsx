@@ -1,10 +1,9 @@
 /** The small parts that the order list and the order panel share. */
 import type { OrderWithBuyer } from '@bazaar/contract'
-import { isVoidPracticeSale } from '@bazaar/contract/rules/order-status'
 import { t } from '../../../shared/i18n.ts'
 import { Badge } from '../../ui/layout.tsx'
 import { endedUnsent } from '../model/item-states.ts'
-import { isLoadTestOrder, isOnlineOrder, isRegisterOrder, isReplacement } from '../model/order-helpers.ts'
+import { isLoadTestOrder, isOnlineOrder, isRegisterOrder, isReplacement, isVoidOrder } from '../model/order-helpers.ts'
 import { getOrderStatus } from '../model/order-status.ts'
 
 export function StatusBadge({ order }: { order: OrderWithBuyer }) {
@@ -16,7 +15,7 @@ export function StatusBadge({ order }: { order: OrderWithBuyer }) {
 }
 
 export function TestBadge({ order }: { order: OrderWithBuyer }) {
-  const isVoid = order.payment?.isVoid || isVoidPracticeSale(order)
+  const isVoid = isVoidOrder(order)
   if (!isVoid && !order.payment?.isTest) return null
   return <Badge tone="test">{isVoid ? t('Voided test') : t('Test')}</Badge>
 }

@@ -1,6 +1,6 @@
 import type { OrderWithBuyer } from '@bazaar/contract'
 import { maxOrdersPerPage } from '@bazaar/contract/api/limits'
-import { getSaleTime, isVoidPracticeSale } from '@bazaar/contract/rules/order-status'
+import { getSaleTime } from '@bazaar/contract/rules/order-status'
 import { getReplacedNumber } from '@bazaar/contract/rules/replacements'
 import { escapeSpreadsheetText, formatCsv } from '@bazaar/products'
 import { t } from '../../../shared/i18n.ts'
@@ -8,7 +8,7 @@ import { decimalSeparator, formatTimeOfDay, toShopDate } from '../../state/forma
 import { today } from '../../state/time-zone.ts'
 import { downloadCsv } from '../../ui/download.ts'
 import { describeAwaitedItems, getExchangedStates, groupReplacements, summarizeKeptItems } from './item-states.ts'
-import { getCustomerNumber } from './order-helpers.ts'
+import { getCustomerNumber, isVoidOrder } from './order-helpers.ts'
 import { fetchReplacementsFor } from './order-lookup.ts'
 import { fetchOrderPage, newestCursor, type OrderListFilter, showsAwaitingReturn } from './order-query.ts'
 import { getOrderStatus } from './order-status.ts'
@@ -16,9 +16,9 @@ import { wasPaid } from './refund-plan.ts'
 
 type Column = readonly [heading: string, getValue: (order: OrderWithBuyer) => string | number | null | undefined]
 
-/** The sales report leaves out void test orders and practice sales, so their money counts as 0 here too. */
+/** The sales report leaves out void orders, so their money counts as 0 here too. */
 const inReports = (getAmount: (order: OrderWithBuyer) => number) => (order: OrderWithBuyer) =>
-  order.payment?.isVoid || isVoidPracticeSale(order) ? 0 : getAmount(order)
+  isVoidOrder(order) ? 0 : getAmount(order)
 
 const listColumns = (describeItems: (order: OrderWithBuyer) => string): readonly Column[] => [
   [t('Order'), ({ number }) => number],
@@ -46,7 +46,7 @@ const listColumns = (describeItems: (order: OrderWithBuyer) => string): readonly
 const optionalColumns: readonly Column[] = [
   [t('Reference'), ({ reference }) => reference],
   [t('Customer number'), getCustomerNumber],
-  [t('Test'), ({ payment }) => (payment?.isTest ? t('Test') : '')],
+  [t('Test'), ({ payment, isVoidSample }) => (payment?.isTest || isVoidSample ? t('Test') : '')],
   [t('Paid by'), ({ payerName }) => payerName],
 ]
 

@@ -1,10 +1,10 @@
 /** The Register takes real money in test mode too, so only the owner can tell which of its sales were practice. */
-import type { OrderDetails } from '@bazaar/contract'
-import { isVoidPracticeSale } from '@bazaar/contract/rules/order-status'
+import type { OrderDetails, OrderLine } from '@bazaar/contract'
+import { getSamplePrice } from '@bazaar/contract/rules/samples'
 import { apiGet } from '../../../shared/api.ts'
 import { t } from '../../../shared/i18n.ts'
 import { useAsyncData } from '../../../shared/ui/hooks.ts'
-import { isRegisterOrder } from '../../orders/model/order-helpers.ts'
+import { getLineTitle, isRegisterOrder, isVoidOrder, paymentMethodLabels } from '../../orders/model/order-helpers.ts'
 import { hasBeenCharged } from '../../orders/model/refund-plan.ts'
 import { formatCurrency, formatDateTime } from '../../state/format.ts'
 import { Checkbox } from '../../ui/form.tsx'
@@ -13,23 +13,52 @@ import { Notice } from '../../ui/layout.tsx'
 /** How many of the newest orders are searched for Register sales. */
 const maxSearchedOrders = 200
 
-async function fetchRegisterSales(since: string): Promise<OrderDetails[]> {
-  const query = `before=${Number.MAX_SAFE_INTEGER}&limit=${maxSearchedOrders}&abandoned=false`
-  const { data } = await apiGet(`/orders?${query}`)
+/** How many pages are read for each payment method. A page can come back short if the shop has many other orders. */
+const maxSearchedPages = 20
 
-  const isCounted = (order: OrderDetails) => hasBeenCharged(order) && !isVoidPracticeSale(order)
-  return data.filter(order => isRegisterOrder(order) && isCounted(order) && (order.createdAt ?? '') >= since)
+/** Returns the Register's sales from test mode, and its sales of samples from any date, newest first. */
+async function fetchPracticeSales(since: string | undefined): Promise<OrderDetails[]> {
+  const found = await Promise.all([
+    since === undefined ? [] : fetchOrdersSince(since),
+    ...[...paymentMethodLabels.keys()].map(fetchSampleSales),
+  ])
+
+  const isSettled = (order: OrderDetails) => isVoidOrder(order) && order.refundDue === 0
+  const sales = found.flat().filter(order => isRegisterOrder(order) && hasBeenCharged(order) && !isSettled(order))
+  return [...new Map(sales.map(sale => [sale.number, sale])).values()].sort((a, b) => b.number - a.number)
 }
 
+async function fetchOrdersSince(since: string): Promise<OrderDetails[]> {
+  const { data } = await apiGet(`/orders?before=${Number.MAX_SAFE_INTEGER}&limit=${maxSearchedOrders}&abandoned=false`)
+  return data.filter(({ createdAt }) => (createdAt ?? '') >= since)
+}
+
+/** Starts with the oldest orders, because a shop tries the samples first. */
+async function fetchSampleSales(method: string): Promise<OrderDetails[]> {
+  const sales: OrderDetails[] = []
+  let after: number | null = 0
+  for (let page = 0; page < maxSearchedPages && after !== null; page++) {
+    const query: string = `payment=${method}&after=${after}&limit=${maxSearchedOrders}`
+    const { data, next } = await apiGet(`/orders?${query}`)
+    sales.push(...data.filter(({ lines }) => lines.every(mayBeSample)))
+    after = next
+  }
+
+  return sales
+}
+
+/** The price doesn't tell, because the Register can change it for one sale. */
+const mayBeSample = ({ name, title }: OrderLine): boolean => title === undefined && getSamplePrice(name) !== undefined
+
 interface PracticeSalesProps {
-  /** When the test key was entered. */
-  since: string
+  /** When the test key was entered. Undefined if the store has none. */
+  since: string | undefined
   selected: readonly number[]
   onChange: (numbers: readonly number[]) => void
 }
 
 export function PracticeSales({ since, selected, onChange }: PracticeSalesProps) {
-  const { data: sales, error } = useAsyncData(() => fetchRegisterSales(since), [since])
+  const { data: sales, error } = useAsyncData(() => fetchPracticeSales(since), [since])
   if (error !== null) return <Notice isAlert title={t('Couldn’t check for practice sales in the Register')} />
   if (!sales?.length) return null
 
@@ -39,12 +68,12 @@ export function PracticeSales({ since, selected, onChange }: PracticeSalesProps)
   return (
     <>
       <p>{t('Register sales are kept. To void those that were only practice, select them:')}</p>
-      {sales.map(({ number, createdAt, total }) => (
+      {sales.map(({ number, createdAt, total, lines }) => (
         <Checkbox
           key={number}
           checked={selected.includes(number)}
           onChange={() => toggle(number)}
-          label={`#${number} · ${formatDateTime(createdAt)} · ${formatCurrency(total)}`}
+          label={`#${number} · ${formatDateTime(createdAt)} · ${formatCurrency(total)} · ${lines.map(getLineTitle).join(', ')}`}
         />
       ))}
     </>
