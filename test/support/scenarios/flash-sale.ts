@@ -76,7 +76,8 @@ export class FlashSale {
     const { shop, ownerToken, unitCount } = this.#options
     await shop.putProduct(productName, { price, quantity: unitCount })
 
-    const settings = { name: 'Night Trains', payMinutes: paymentMinutes, delivery: [], key: 'sk_test_mock' }
+    const delivery = [{ title: 'Pickup', countries: [], price: 0 }]
+    const settings = { name: 'Night Trains', payMinutes: paymentMinutes, delivery, key: 'sk_test_mock' }
     const headers = { authorization: `Bearer ${ownerToken}` }
     await this.#requester.call('PUT', '/store', JSON.stringify(settings), { headers, timeoutMs: requestTimeoutMs })
   }

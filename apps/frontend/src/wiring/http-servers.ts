@@ -113,7 +113,7 @@ function registerApiRoutes(app: PublicApp, components: Components, metrics: Coal
     components
   const { withIdempotencyKey, getCurrency, getPriceDecimals, dataDirectory, shared, signInDigest } = components
   const { drafts } = store
-  const writeDeps = { commands, withIdempotencyKey, getPriceDecimals }
+  const writeDeps = { commands, withIdempotencyKey, getPriceDecimals, store }
 
   app.register(docsRoutes)
   app.register(productRoutes, { ...writeDeps, access, drafts, cache })
@@ -128,7 +128,6 @@ function registerApiRoutes(app: PublicApp, components: Components, metrics: Coal
     buyers,
     orderSearch,
     positions,
-    store,
     getCurrency,
   })
   app.register(buyerRoutes, { access, queries, buyers, store })

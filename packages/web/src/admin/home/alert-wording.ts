@@ -84,16 +84,7 @@ const describers: Record<AlertKind, Describe> = {
     text: [t('Check the disk and the file’s permissions.'), detail].filter(Boolean).join(' · '),
   }),
   'proxy-misconfigured': describeProxyProblem,
-  'checkout-rejected': ({ cause, detail }) => ({
-    icon: 'register',
-    isUrgent: true,
-    title: t('Customers can’t check out'),
-    text:
-      cause === 'catching-up'
-        ? t('The shop has to catch up with Stripe first. Check the API key and the server’s internet connection.')
-        : detail && t('Stripe says: {reason}', { reason: detail }),
-    action: toSettings(t('Fix payments'), 'payments'),
-  }),
+  'checkout-rejected': describeCheckoutProblem,
   paused: () => ({
     icon: 'alert',
     isUrgent: true,
@@ -316,6 +307,20 @@ function describeOutage({ cause, subject, detail }: Alert): AlertWording {
     title: subject === undefined ? t('The shop can’t take orders') : t('Replica {name} is down', { name: subject }),
     text: detail ? `${text} · ${detail}` : text,
   }
+}
+
+function describeCheckoutProblem({ cause, detail }: Alert): AlertWording {
+  const problem = { icon: 'register', isUrgent: true, title: t('Customers can’t check out') } as const
+  if (cause === 'no-shipping') {
+    const text = t('Products that ship need a shipping rate or local pickup.')
+    return { ...problem, text, action: toSettings(t('Fix shipping'), 'shipping') }
+  }
+
+  const text =
+    cause === 'catching-up'
+      ? t('The shop has to catch up with Stripe first. Check the API key and the server’s internet connection.')
+      : detail && t('Stripe says: {reason}', { reason: detail })
+  return { ...problem, text, action: toSettings(t('Fix payments'), 'payments') }
 }
 
 function describeDisk(alert: Alert): AlertWording {

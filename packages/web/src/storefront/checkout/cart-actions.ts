@@ -4,7 +4,7 @@ import { addLinkProblem } from './add-link.ts'
 import { cartMessage, checkoutStatus } from './begin-checkout.ts'
 import { cart, countUnits, setCartQuantities, type UnitsByName } from './cart.ts'
 import { isCartLoaded, loadCartItems, reducedLines, upcomingLine } from './cart-items.ts'
-import { isCountryUnserved, selectedDelivery } from './cart-totals.ts'
+import { isCountryUnserved, isUndeliverable, selectedDelivery } from './cart-totals.ts'
 
 /** While a checkout is being opened, the cart must stay what was sent. */
 export function changeQuantities(changes: UnitsByName): void {
@@ -26,6 +26,6 @@ export function reduceToAvailable(): void {
 
 export function canOrder(): boolean {
   const isOpen = storeState.value === 'open' || storeState.value === 'down'
-  const lacksDelivery = isCountryUnserved.value && selectedDelivery.value === undefined
+  const lacksDelivery = isUndeliverable.value || (isCountryUnserved.value && selectedDelivery.value === undefined)
   return checkoutStatus.value === 'none' && isOpen && isCartLoaded.value && !lacksDelivery && !upcomingLine.value
 }

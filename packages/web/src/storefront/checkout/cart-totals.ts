@@ -48,6 +48,11 @@ export const deliveryOptions = computed(() =>
   listDeliveryOptions(storefrontInfo.value.delivery, orderableLines.value, cartCountry.value),
 )
 
+/** True if the cart needs shipping, and the store has neither a rate nor a pickup location. */
+export const isUndeliverable = computed(
+  () => cartDelivery.value === 'ship' && storefrontInfo.value.delivery.length === 0,
+)
+
 /** True if the store ships, but not to the customer's country. */
 export const isCountryUnserved = computed(
   () => shippingCountries.value.length > 0 && deliveryOptions.value.every(isPickupMethod),

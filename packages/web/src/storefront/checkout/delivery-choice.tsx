@@ -8,6 +8,7 @@ import {
   cartDelivery,
   deliveryOptions,
   isCountryUnserved,
+  isUndeliverable,
   selectedDelivery,
   shippingCountries,
 } from './cart-totals.ts'
@@ -22,7 +23,7 @@ export function DeliveryChoice() {
     <>
       {shippingCountries.value.length > 0 && <CountrySelect />}
       {notice && (
-        <p class={isCountryUnserved.value ? 'notice problem' : 'notice'} role="status">
+        <p class={isCountryUnserved.value || isUndeliverable.value ? 'notice problem' : 'notice'} role="status">
           {notice}
         </p>
       )}
@@ -86,6 +87,7 @@ function describeRestriction(): string {
   const lines = orderableLines.value
   if (lines.length === 0) return ''
   if (cartDelivery.value === 'none') return t('Nothing in your cart needs shipping.')
+  if (isUndeliverable.value) return t('We can’t ship orders right now. Your cart is saved.')
 
   if (cartDelivery.value === 'pickup' && lines.some(({ delivery }) => delivery === 'ship')) {
     return t('Your cart has an item that is pickup only. To have the rest shipped, order it separately.')

@@ -22,7 +22,7 @@ export interface ShippingChoice {
 }
 
 /**
- * Returns the chosen shipping method, with its price for this cart. Null if the cart or the store needs none.
+ * Returns the chosen shipping method, with its price for this cart. Null if the cart needs none.
  *
  * @throws BazaarError `INVALID` if the method can't deliver this cart to this country, or its price is above the limit
  */
@@ -34,7 +34,10 @@ export function chooseShipping(
   const { delivery, deliveryIndex, country } = choice
   const need = getCartDelivery(lines)
   const isChosen = delivery !== undefined || deliveryIndex !== undefined
-  if (need === 'none' || (need === 'ship' && methods.length === 0 && !isChosen)) return null
+  if (need === 'none') return null
+  if (need === 'ship' && methods.length === 0) {
+    throw new BazaarError('INVALID', 'this store has no shipping rate or pickup location', { cause: 'delivery' })
+  }
 
   // A buyer who names a country expects a package, so a pickup is never their default.
   const options = listDeliveryOptions(methods, lines, country)

@@ -1,7 +1,9 @@
 import { randomUUID } from 'node:crypto'
-import { maxProductsPerRequest } from '@bazaar/contract'
-import { formatVariantTitle, isAutomaticTitle } from '@bazaar/contract/store/listing-rules'
+import { maxProductsPerRequest, type Product } from '@bazaar/contract'
+import { formatVariantTitle, isAutomaticTitle, isOutdatedTitle } from '@bazaar/contract/store/listing-rules'
 import type { CommandSender } from '../../../orders/command-sender.ts'
+import type { OrderQueries } from '../../../orders/queries.ts'
+import { getChangedProduct } from '../../../products/product-commands.ts'
 import type { CatalogMirror } from './catalog-mirror.ts'
 import type { ListingDirectory } from './directory.ts'
 import type { ListingIndex } from './listing-index.ts'
@@ -19,18 +21,58 @@ interface VariantTitleDeps {
   readonly commands: Pick<CommandSender, 'submit'>
 }
 
-/** Lists the variants whose listing title or values differ from those in `index`. Call this before saving. */
-export function findTitleChanges(index: ListingIndex, listings: readonly StoredListing[]): TitleChange[] {
-  return listings.flatMap(({ title, variants }) =>
-    variants.flatMap(({ name, values }) => {
-      // Without options, a listing takes its title from its SKU, and not the other way around.
-      const from = findAutomaticTitle(index, name)
-      if (from === null || values.length === 0) return []
+/** Lists the variants whose listing title or values differ from the saved ones. Call this before saving. */
+export function findTitleChanges(
+  { directory: { index }, mirror }: Omit<VariantTitleDeps, 'commands'>,
+  listings: readonly StoredListing[],
+): TitleChange[] {
+  const findTitle = (name: string) => mirror.findActive(name)?.title
 
-      const to = formatVariantTitle(title, values)
-      return from === to ? [] : { name, from, to }
+  return listings.flatMap(listing =>
+    listing.variants.flatMap(({ name, values }) => {
+      // Without options, a listing takes its title from its SKU, and not the other way around.
+      if (values.length === 0) return []
+
+      const to = formatVariantTitle(listing.title, values)
+      const from = findAutomaticTitle(index, name)
+      if (from !== null) return from === to ? [] : { name, from, to }
+
+      // A SKU that rejoins a listing may still have the title that it left with.
+      const title = findTitle(name) ?? name
+      const isOutdated = index.get(listing.id)?.version && isOutdatedTitle(title, to, listing)
+      return isOutdated && usesAutomaticTitles(listing, findTitle) ? { name, from: title, to } : []
     }),
   )
+}
+
+/** A renaming skips inactive SKUs, so one that is restored may have missed it. Returns the product afterward. */
+export async function retitleRestoredSku(
+  { commands, queries }: Pick<VariantTitleDeps, 'commands'> & { queries: Pick<OrderQueries, 'execute'> },
+  index: ListingIndex,
+  product: Product,
+): Promise<Product> {
+  const { name, title = name } = product
+  const listing = index.findBySku(name)
+  const to = findAutomaticTitle(index, name)
+  if (listing === undefined || to === null || !isOutdatedTitle(title, to, listing)) return product
+
+  // Unlike the catalog's copy, the order service has the titles of the inactive variants too.
+  const names = listing.variants.map(variant => variant.name)
+  const titles = await queries.execute({ titlesOf: names })
+  if (!usesAutomaticTitles(listing, sku => titles[names.indexOf(sku)] ?? undefined)) return product
+
+  return getChangedProduct(await commands.submit(createTitleCommand(name, to)))
+}
+
+/** False if the seller writes the titles, as in `Hoodie - Small` and `Hoodie - Large` for the sizes S and L. */
+function usesAutomaticTitles({ variants }: StoredListing, findTitle: (name: string) => string | undefined): boolean {
+  const endsWithValues = ({ name, values }: StoredListing['variants'][number]) =>
+    (findTitle(name) ?? name).endsWith(formatVariantTitle('', values))
+  return variants.length === 1 || variants.some(endsWithValues)
+}
+
+function createTitleCommand(name: string, title: string) {
+  return { type: 'put', key: randomUUID(), name, title: title === name ? null : title } as const
 }
 
 /** Retitles the SKUs that have no title of the seller's own, so that orders name what the customer chose. */
@@ -50,11 +92,7 @@ export async function applyTitleChanges(
       return product !== undefined && isAutomaticTitle(product.title ?? name, from)
     })
 
-    await Promise.all(
-      batch.map(({ name, to }) =>
-        commands.submit({ type: 'put', key: randomUUID(), name, title: to === name ? null : to }),
-      ),
-    )
+    await Promise.all(batch.map(({ name, to }) => commands.submit(createTitleCommand(name, to))))
   }
 }
 

@@ -60,8 +60,8 @@ export function isSessionOverdue(
 }
 
 /**
- * Creates the update that voids a test order. Its items go back in stock, and it disappears from the shipping list and
- * the reports.
+ * Creates the update that voids a test order. It disappears from the shipping list and the reports. Its items go back in
+ * stock, unless a count has found them since they shipped.
  */
 export function createVoidUpdate({ state, payment }: StoreOrder): PaymentUpdate {
   const voided = { ...payment, isVoid: true as const }

@@ -63,7 +63,12 @@ t.test("the items decide what a cart needs, even if the store doesn't offer it",
   t.equal(chooseShipping(methods, [ticket], { delivery: 'Standard', country: 'JP' }), null)
   t.equal(chooseShipping(methods, [shirt, drum], { country: 'DE' })?.title, 'At the show')
   t.strictSame(chooseShipping(methods.slice(0, 2), [drum], {}), { title: 'Pickup', price: 0, countries: [] })
-  t.equal(chooseShipping([], [shirt], { country: 'DE' }), null)
+})
+
+t.test('a store without a rate or a pickup location sells only what needs no parcel', async t => {
+  t.throws(() => chooseShipping([], [shirt, ticket], {}), { details: { cause: 'delivery' } })
+  t.equal(chooseShipping([], [ticket], {}), null)
+  t.equal(chooseShipping([], [drum], {})?.title, 'Pickup')
 })
 
 const paidOrder = {
