@@ -1,21 +1,23 @@
 import type { ListingImage } from '@bazaar/contract'
 import { maxListingImages } from '@bazaar/contract/store/listing-rules'
-import { useLayoutEffect, useRef, useState } from 'preact/hooks'
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
 import { Icon, type IconName } from '../ui/icon.tsx'
 import { Badge } from '../ui/layout.tsx'
 import { ChooseImagesButton, useImageDrop } from './file-input.tsx'
 import { SkippedFiles } from './skipped-files.tsx'
-import { type ImageListProps, useUploads } from './use-uploads.ts'
+import { dismissFinishedUploads, getUploads, type ImageList, queueUploads } from './upload-queue.ts'
 
 /** Adds, reorders and removes a listing's images. The first is the cover. */
-export function ImageListEditor(props: ImageListProps) {
-  const { images, onChange } = props
-  const { addFiles, pendingCount, skipped } = useUploads(props)
+export function ImageListEditor({ images, list }: { images: readonly ListingImage[]; list: ImageList }) {
+  const { pending, skipped } = getUploads(list.key)
+  const pendingCount = pending.length
+  const addFiles = (files: File[]) => queueUploads(list, files)
   const [announcement, setAnnouncement] = useState('')
   const listRef = useRef<HTMLUListElement>(null)
   const focusTarget = useRef<{ index: number; pressed: Element | null } | null>(null)
   useImageDrop(addFiles)
+  useEffect(() => () => dismissFinishedUploads(list.key), [list.key])
 
   // The focus follows the image. The button that was pressed may be gone or disabled now, so another one stands in.
   useLayoutEffect(() => {
@@ -30,13 +32,13 @@ export function ImageListEditor(props: ImageListProps) {
 
   const move = (from: number, to: number) => {
     focusTarget.current = { index: to, pressed: document.activeElement }
-    onChange(images.toSpliced(from, 1).toSpliced(to, 0, images[from] as ListingImage))
+    list.write(images.toSpliced(from, 1).toSpliced(to, 0, images[from] as ListingImage))
     setAnnouncement(t('Moved to position {position} of {total}.', { position: to + 1, total: images.length }))
   }
 
   const remove = (index: number) => {
     focusTarget.current = { index, pressed: null }
-    onChange(images.toSpliced(index, 1))
+    list.write(images.toSpliced(index, 1))
     setAnnouncement(t('Image removed.'))
   }
 

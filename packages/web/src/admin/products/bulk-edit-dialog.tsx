@@ -1,17 +1,20 @@
 import { maxListingLabelLength } from '@bazaar/contract/store/listing-rules'
 import { useState } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
+import { remainingSampleProducts } from '../state/sample-products.ts'
 import { Button } from '../ui/button.tsx'
 import { Dialog, DialogActions } from '../ui/dialog.tsx'
 import { Field, TextField } from '../ui/fields.tsx'
 import { Checkbox, Form } from '../ui/form.tsx'
 import { checkLaunchTime, parseLaunchTime } from '../ui/launch-time.ts'
 import { LaunchTimeField } from '../ui/launch-time-field.tsx'
+import { Notice } from '../ui/layout.tsx'
 import { showToast } from '../ui/toast-state.ts'
 import { type BulkChange, changeProducts, type Failures } from './bulk-changes.ts'
 import { FailureAlert } from './bulk-failure-alert.tsx'
 import type { ProductSelection } from './bulk-selection.ts'
 import { CategoryOptions, newCategory } from './editor/category-options.tsx'
+import type { ProductGroup } from './store-order.ts'
 
 /** The value of the "Don't change" choices. No category has a line break. */
 const unchanged = '\nunchanged'
@@ -25,7 +28,12 @@ export function EditDialog({ selection, onClose }: { selection: ProductSelection
   const [timeError, setTimeError] = useState<string>()
   const [failures, setFailures] = useState<Failures>(new Map())
   const [isSaving, setSaving] = useState(false)
-  const { groups } = selection
+
+  // Editing a sample makes it the owner's product, which a live store would then sell.
+  const isSample = ({ skus }: ProductGroup) =>
+    skus.some(({ name }) => remainingSampleProducts.value.some(sample => sample.name === name))
+  const samples = selection.groups.filter(isSample)
+  const groups = selection.groups.filter(group => !isSample(group))
   const count = groups.length
 
   const set = (changes: Partial<EditForm>) => {
@@ -57,6 +65,9 @@ export function EditDialog({ selection, onClose }: { selection: ProductSelection
   return (
     <Dialog title={t('Edit {count} products', { count })} onClose={cancel}>
       <Form class="stack" onSubmit={save}>
+        {samples.length > 0 && (
+          <Notice title={t('Sample products are skipped')}>{samples.map(({ title }) => title).join(', ')}</Notice>
+        )}
         {!form.clearsLaunchTime && (
           <LaunchTimeField
             hint={t('Leave this empty to keep each product’s launch time.')}

@@ -1,15 +1,14 @@
 import { maxNameLength } from '@bazaar/contract/api/limits'
 import { t } from '../../../shared/i18n.ts'
 import { ImageListEditor } from '../../images/image-list-editor.tsx'
+import type { ImageList } from '../../images/upload-queue.ts'
 import { Field, MoneyInput, TextField } from '../../ui/fields.tsx'
 import { Card } from '../../ui/layout.tsx'
 import type { EditorProps } from './editor-state.ts'
 import { createPastedLink } from './paste-link.ts'
 import type { ProductForm } from './product-form.ts'
 
-type BasicsCardProps = EditorProps & { onUploadingChange: (isUploading: boolean) => void }
-
-export function BasicsCard({ form, errors, edit, onUploadingChange }: BasicsCardProps) {
+export function BasicsCard({ form, errors, edit, imageList }: EditorProps & { imageList: ImageList }) {
   const set = (changes: Partial<ProductForm>) => edit(current => ({ ...current, ...changes }))
   const ownPriceCount = form.variants.filter(({ isActive, price }) => isActive && price.trim() !== '').length
 
@@ -37,11 +36,7 @@ export function BasicsCard({ form, errors, edit, onUploadingChange }: BasicsCard
       </div>
       <div class="field">
         {t('Images')}
-        <ImageListEditor
-          images={form.images}
-          onChange={images => edit(current => replaceImages(current, images))}
-          onBusyChange={onUploadingChange}
-        />
+        <ImageListEditor images={form.images} list={imageList} />
       </div>
       <Field
         label={t('Description')}
@@ -67,14 +62,4 @@ function pasteLink(event: ClipboardEvent): void {
 
   // Unlike setting the value, `execCommand` keeps the browser's undo history.
   if (link !== null && document.execCommand('insertText', false, link)) event.preventDefault()
-}
-
-/** An image that is removed from the gallery is also removed from the variants that show it. */
-function replaceImages(form: ProductForm, images: Readonly<ProductForm['images']>): ProductForm {
-  const removedIds = form.images.map(({ id }) => id).filter(id => !images.some(image => image.id === id))
-  const variants = form.variants.map(variant =>
-    variant.image !== null && removedIds.includes(variant.image) ? { ...variant, image: null } : variant,
-  )
-
-  return { ...form, images: [...images], variants }
 }

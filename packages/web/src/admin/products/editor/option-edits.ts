@@ -1,4 +1,5 @@
 /** Changes a product's options, and keeps its variants in step with them. */
+import { normalizeProductName } from '@bazaar/contract/rules/product-name'
 import { createSimilarVariant } from './new-variant.ts'
 import { type OptionForm, type ProductForm, updateVariant, type VariantForm } from './product-form.ts'
 
@@ -61,12 +62,34 @@ export function renameOptionValue(form: ProductForm, index: number, from: string
   return mapValues(renamed, values => (values[index] === from ? values.with(index, to) : values))
 }
 
+export const includesValue = (values: readonly string[], value: string): boolean =>
+  values.some(other => other.toLowerCase() === value.toLowerCase())
+
+export function isNewNameTaken({ values, renaming }: OptionForm): boolean {
+  if (renaming === undefined) return false
+
+  const others = values.filter(value => value !== renaming.value)
+  return includesValue(others, normalizeProductName(renaming.text))
+}
+
+/** Applies the names that are being typed. An empty one is dropped, and one that is taken stays to be corrected. */
+export function finishRenamings(form: ProductForm): ProductForm {
+  return form.options.reduce((current, option, index) => {
+    if (option.renaming === undefined || isNewNameTaken(option)) return current
+
+    const { value, text } = option.renaming
+    const finished = updateOption(current, index, { renaming: undefined })
+    return renameOptionValue(finished, index, value, normalizeProductName(text) || value)
+  }, form)
+}
+
 export const moveOptionValue = (form: ProductForm, index: number, from: number, to: number): ProductForm =>
   sortVariants(updateOption(form, index, { values: moveListItem(getValues(form, index), from, to) }))
 
 export function removeOptionValue(form: ProductForm, index: number, value: string): ProductForm {
   const values = getValues(form, index).filter(other => other !== value)
-  const reduced = updateOption(form, index, { values })
+  const isBeingRenamed = form.options[index]?.renaming?.value === value
+  const reduced = updateOption(form, index, { values, ...(isBeingRenamed && { renaming: undefined }) })
   if (values.length === 0) return mapValues(reduced, chosen => chosen.with(index, ''))
 
   return keepVariants(reduced, variant => variant.values[index] !== value)

@@ -8,25 +8,27 @@ import { Input } from '../../../shared/ui/components.tsx'
 import { Button } from '../../ui/button.tsx'
 import { Card } from '../../ui/layout.tsx'
 import { AddSkuDialog } from './add-sku-dialog.tsx'
+import { ArchivedVariantOffers } from './archived-variant-offers.tsx'
 import type { EditorProps } from './editor-state.ts'
 import {
   addOption,
   addOptionValue,
+  finishRenamings,
+  includesValue,
+  isNewNameTaken,
   moveOption,
   moveOptionValue,
   removeOption,
   removeOptionValue,
-  renameOptionValue,
   updateOption,
 } from './option-edits.ts'
 import { hasOptionValues, type OptionForm, type ProductForm } from './product-form.ts'
 import { VariantMatrix } from './variant-matrix.tsx'
 
-/** `listing` is null while there are unsaved changes, because a variant can't be split off then. */
-type OptionsCardProps = EditorProps & { listing: Listing | null; onSplit: () => Promise<void> }
+type OptionsCardProps = EditorProps & { listing: Listing | null; isDirty: boolean; onSplit: () => Promise<void> }
 
 export function OptionsCard(props: OptionsCardProps) {
-  const { form, errors, edit } = props
+  const { form, errors, edit, listing, isDirty } = props
   const [isAddingSku, setAddingSku] = useState(false)
 
   const add = () => {
@@ -53,7 +55,9 @@ export function OptionsCard(props: OptionsCardProps) {
           {errors.variants}
         </p>
       )}
-      {hasOptionValues(form) && <VariantMatrix {...props} />}
+      {listing && <ArchivedVariantOffers {...props} listing={listing} />}
+      {/* A variant can't be split off while there are unsaved changes. */}
+      {hasOptionValues(form) && <VariantMatrix {...props} listing={isDirty ? null : listing} />}
       {isAddingSku && <AddSkuDialog {...props} onClose={() => setAddingSku(false)} />}
     </Card>
   )
@@ -63,15 +67,13 @@ function focusLater(selector: string): void {
   requestAnimationFrame(() => document.querySelector<HTMLElement>(selector)?.focus())
 }
 
-const includesValue = (values: readonly string[], value: string): boolean =>
-  values.some(other => other.toLowerCase() === value.toLowerCase())
-
 type OptionProps = EditorProps & { option: OptionForm; index: number }
 
 function OptionRow(props: OptionProps) {
   const { option, index, errors, edit } = props
   const [typed, setTyped] = useState('')
-  const [openValue, setOpenValue] = useState<string | null>(null)
+  const [clickedValue, setClickedValue] = useState<string | null>(null)
+  const openValue = option.renaming?.value ?? clickedValue
   const error = errors[`option ${index}`]
   const name = option.name || t('Option {number}', { number: index + 1 })
 
@@ -83,6 +85,11 @@ function OptionRow(props: OptionProps) {
 
     if (typed !== '') edit(form => values.reduce(addValue, form))
     setTyped('')
+  }
+
+  const toggleValue = (value: string) => {
+    edit(finishRenamings)
+    setClickedValue(value === openValue ? null : value)
   }
 
   return (
@@ -102,7 +109,7 @@ function OptionRow(props: OptionProps) {
               type="button"
               aria-label={t('Rename or move {value}', { value })}
               aria-expanded={value === openValue}
-              onClick={() => setOpenValue(value === openValue ? null : value)}
+              onClick={() => toggleValue(value)}
             >
               {value}
             </button>
@@ -126,7 +133,7 @@ function OptionRow(props: OptionProps) {
       </div>
       <OptionButtons {...props} name={name} />
       {openValue !== null && option.values.includes(openValue) && (
-        <ValueEditor key={openValue} {...props} value={openValue} onClose={() => setOpenValue(null)} />
+        <ValueEditor key={openValue} {...props} value={openValue} onClose={() => setClickedValue(null)} />
       )}
       {error && (
         <small class="due" role="alert">
@@ -164,14 +171,15 @@ const onEnter = (action: () => void) => (event: KeyboardEvent) => {
 }
 
 function ValueEditor({ option, index, edit, value, onClose }: OptionProps & { value: string; onClose: () => void }) {
-  const [text, setText] = useState(value)
   const position = option.values.indexOf(value)
-  const newValue = normalizeProductName(text)
-  const isTaken = includesValue(option.values.toSpliced(position, 1), newValue)
+  const isTaken = isNewNameTaken(option)
+
+  const setText = (text: string) =>
+    edit(form => updateOption(form, index, { renaming: text === value ? undefined : { value, text } }))
 
   const rename = () => {
     if (isTaken) return
-    if (newValue !== '') edit(form => renameOptionValue(form, index, value, newValue))
+    edit(finishRenamings)
     onClose()
     focusLater(`.option:nth-child(${index + 1}) .chip:nth-child(${position + 1}) button`)
   }
@@ -186,7 +194,7 @@ function ValueEditor({ option, index, edit, value, onClose }: OptionProps & { va
         aria-label={t('New name for {value}', { value })}
         aria-invalid={isTaken ? true : undefined}
         maxLength={maxListingLabelLength}
-        value={text}
+        value={option.renaming?.text ?? value}
         onValueChange={setText}
         onKeyDown={onEnter(rename)}
       />
