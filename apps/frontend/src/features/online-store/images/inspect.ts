@@ -20,6 +20,10 @@ interface ImageFormat {
 }
 
 const gifEnd = Buffer.from('003b', 'hex')
+const jpegEnd = Buffer.from('ffd9', 'hex')
+
+/** How JPEG, PNG and WebP files announce EXIF and XMP data. */
+const metadataSigns = ['Exif\0', 'eXIf', 'EXIF', 'xmpmeta']
 
 const formats: readonly ImageFormat[] = [
   { contentType: 'image/jpeg', signature: /^ffd8ff/, clean: removeJpegMetadata },
@@ -81,6 +85,20 @@ export function measureImage(bytes: Buffer): ImageSize | null {
   } catch {
     return null
   }
+}
+
+/**
+ * Returns what may be served of a stored image, which an earlier release may have saved with its location. A damaged
+ * file can't be cleaned, so it's null if it shows any sign of metadata.
+ */
+export function cleanStoredImage(bytes: Buffer): Buffer | null {
+  const format = detectFormat(bytes)
+
+  // Browsers show a JPEG whose end marker is missing.
+  const cleaned =
+    format?.clean(bytes) ??
+    (format?.contentType === 'image/jpeg' ? format.clean(Buffer.concat([bytes, jpegEnd])) : null)
+  return cleaned ?? (metadataSigns.some(sign => bytes.includes(sign)) ? null : bytes)
 }
 
 export function toStoredImage(bytes: Buffer): StoredImage {

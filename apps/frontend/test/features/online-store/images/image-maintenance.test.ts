@@ -1,7 +1,8 @@
 import { recordPaths, systemClock } from '@bazaar/contract'
 import t, { type Test } from 'tap'
-import { createPng } from '../../../../../../test/support/images.ts'
+import { createPng, readPhoto } from '../../../../../../test/support/images.ts'
 import { createTempDirectory } from '../../../../../../test/support/temp-directory.ts'
+import { BrandImages } from '../../../../src/features/online-store/images/brand-images.ts'
 import {
   ImageMaintenance,
   type ImageUse,
@@ -168,4 +169,27 @@ t.test('more images than one log entry covers are all measured, marked and delet
 
   await sweepAfter(unusedImageGraceMs)
   t.strictSame([...log.records.keys()], [])
+})
+
+t.test('photos that an earlier release stored are served without their location', async t => {
+  const { records, images } = await setUp(t)
+  const id = getSkuImageId('MUG')
+  const serve = async (body: Buffer) => {
+    const paths = [getImagePath(id), recordPaths.imageThumbnails + id, `${recordPaths.brandImages}logo`]
+    await records.write(paths.map(path => ({ path, body })))
+    const served = [await images.read(id), await images.readThumbnail(id), await new BrandImages(records).read('logo')]
+    return served.map(image => image?.bytes ?? null)
+  }
+
+  for (const type of ['jpg', 'png', 'webp']) {
+    t.strictSame(await serve(readPhoto(`located.${type}`)), Array(3).fill(readPhoto(`plain.${type}`)), type)
+  }
+
+  const cutOff = (name: string) => readPhoto(name).subarray(0, readPhoto(name).indexOf('IEND'))
+  t.strictSame(await serve(cutOff('plain.png')), Array(3).fill(cutOff('plain.png')), 'damaged, without metadata')
+  t.strictSame(await serve(cutOff('turned.png')), [null, null, null], "damaged, with metadata that can't be removed")
+
+  const located = readPhoto('located.jpg')
+  const pixelsEnd = located.lastIndexOf(Buffer.from('ffd9ffd8', 'hex'))
+  t.strictSame((await serve(located.subarray(0, pixelsEnd)))[0], readPhoto('plain.jpg'), 'a JPEG without its end')
 })
