@@ -203,7 +203,7 @@ export function decideRefund(
   return { type: 'update', update: { payment: { ...updated, refundAttempt: attempt } }, by }
 }
 
-/** An inquiry doesn't block a refund. Klarna sends return requests that way, and a refund is how they end. */
+/** An inquiry doesn't block a refund. Klarna sends return requests that way, and a full refund ends them. */
 export function hasBlockingDispute({ disputes }: PaymentSnapshot): boolean {
   return disputes.some(({ status, isRefundable }) => status === 'open' && !isRefundable)
 }

@@ -144,12 +144,28 @@ export function toDispute(dispute: Stripe.Dispute): Dispute {
 
   return {
     status: status === 'lost' ? 'lost' : unlostStatus,
-    amount,
+    amount: status === 'lost' ? getLostAmount(dispute) : amount,
     reason,
     createdAt: created * 1000,
     isRefundable: is_charge_refundable,
     ...(dueBy && { respondBy: dueBy * 1000 }),
   }
+}
+
+/**
+ * A dispute that is partly won, as when the seller proves an earlier refund, is `lost` and keeps its amount. Only its
+ * balance transactions show what Stripe gave back. They are in the account's currency, which may not be the payment's.
+ */
+function getLostAmount({ amount, currency, balance_transactions: transactions = [] }: Stripe.Dispute): number {
+  const withdrawal = transactions.find(transaction => transaction.amount < 0)
+  if (withdrawal === undefined) return amount
+
+  const changes = transactions.map(transaction => {
+    if (transaction.currency === currency) return transaction.amount
+    return transaction.amount / (transaction.exchange_rate ?? -withdrawal.amount / amount)
+  })
+  const lost = Math.round(changes.reduce((sum, change) => sum - change, 0))
+  return Math.min(Math.max(lost, 0), amount)
 }
 
 /** An event has the API version of the seller's account, not ours, so this reads only fields that every version has. */
