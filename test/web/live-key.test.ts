@@ -68,3 +68,26 @@ t.test("a live key that is pasted into another field isn't sent either", async t
 
   t.strictSame(leaks, [[], []])
 })
+
+t.test("the email password and the bucket's key aren't sent", async t => {
+  const page = await openPage(t, browser, `${remoteUrl}/shop#token=${shop.adminToken}`)
+  const leaks = []
+  page.on('request', request => request.postData()?.includes('hunter2') && leaks.push(request.url()))
+
+  const email = { 'Sender address': 'shop@example.org', 'Outgoing mail server': '127.0.0.1', Password: 'hunter2' }
+  const bucket = {
+    'Bucket name': 'shop',
+    Endpoint: 'http://127.0.0.1:1',
+    'Access key ID': 'id',
+    'Secret access key': 'hunter2',
+  }
+  for (const [section, fields] of Object.entries({ email, backups: bucket })) {
+    await page.goto('about:blank')
+    await page.goto(`${remoteUrl}/shop#settings/${section}`)
+    for (const [label, value] of Object.entries(fields)) await page.getByLabel(new RegExp(`^${label}`)).fill(value)
+    await page.keyboard.press('Enter')
+    await findAdvice(page).waitFor()
+  }
+
+  t.strictSame(leaks, [])
+})

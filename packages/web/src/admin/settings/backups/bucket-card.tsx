@@ -8,7 +8,7 @@ import { ErrorAlert } from '../../ui/form.tsx'
 import { Card, Notice } from '../../ui/layout.tsx'
 import { showToast } from '../../ui/toast-state.ts'
 import { SelectField, type SelectOption } from '../form/controls.tsx'
-import { useCredentialsForm } from '../form/credentials-form.ts'
+import { unsafeSecretMessage, useCredentialsForm } from '../form/credentials-form.ts'
 import type { FieldErrors } from '../form/form-values.ts'
 import { adviceByField, findBucketErrors } from './backup-problems.ts'
 import { changeBackups } from './backup-status.ts'
@@ -142,6 +142,7 @@ async function saveBucket(draft: BucketDraft, saved: BackupBucket | null): Promi
   if (examples.endpoint && change.endpoint === '') errors.endpoint = adviceByField.endpoint
   if (change.accessKeyId === '') errors.accessKeyId = t('Enter the access key ID.')
   if (!change.secretAccessKey && !keepsSecret(draft, saved)) errors.secretAccessKey = t('Enter the secret access key.')
+  if (change.secretAccessKey && !isSecureContext) errors.secretAccessKey = unsafeSecretMessage
   if (Object.keys(errors).length > 0) return errors
 
   try {

@@ -12,7 +12,7 @@ import { ErrorAlert } from '../../ui/form.tsx'
 import { Card, Notice } from '../../ui/layout.tsx'
 import { showToast } from '../../ui/toast-state.ts'
 import { SelectField, type SelectOption } from '../form/controls.tsx'
-import { useCredentialsForm } from '../form/credentials-form.ts'
+import { unsafeSecretMessage, useCredentialsForm } from '../form/credentials-form.ts'
 import { emailPattern, type FieldErrors } from '../form/form-values.ts'
 import { type OwnerSettings, type SectionProps, saveStoreSettings } from '../form/store-settings.ts'
 import { explainMailError } from './mail-errors.ts'
@@ -190,6 +190,7 @@ function parseAccount(draft: AccountDraft, saved: SavedAccount): { account: Mail
   if (!/^[\w.:-]{1,253}$/.test(host)) errors.host = t('Enter the server’s name, such as smtp.example.org.')
   if (port < 1 || port > 65_535) errors.port = t('Enter a port number, usually 465 or 587.')
   if (needsPassword && !hasPassword) errors.password = t('Enter the password for this mail server.')
+  if (draft.password !== '' && !isSecureContext) errors.password = unsafeSecretMessage
 
   // A relay in the seller's own network may need no sign-in at all.
   const user = hasPassword ? draft.user.trim() || from : undefined

@@ -1,5 +1,6 @@
 import type { Signal } from '@preact/signals'
 import { useState } from 'preact/hooks'
+import { t } from '../../../shared/i18n.ts'
 import { useAction } from '../../../shared/ui/hooks.ts'
 import type { FieldErrors } from './form-values.ts'
 
@@ -12,6 +13,11 @@ interface CredentialsFormOptions<Draft> {
   readonly save: (draft: Draft) => Promise<FieldErrors>
   readonly onClose: () => void
 }
+
+/** For a page that isn't a secure context, which means that it came over plain HTTP from another computer. */
+export const unsafeSecretMessage = t(
+  'This can’t be sent without HTTPS, because others on the network could read it. Give the shop a domain with HTTPS first. For the steps, see docs/operations/https.md in Bazaar’s repository or installed package.',
+)
 
 /** The state of a form whose credentials the server tries out before it saves them. */
 export function useCredentialsForm<Draft>({ input, initial, save, onClose }: CredentialsFormOptions<Draft>) {
