@@ -173,8 +173,11 @@ t.test('a customer buys using only the keyboard, sees that the order has shipped
   // Emails from older releases have this link.
   await page.goto(`${store.url}/?paid=${id}#withdraw`)
   await page.getByLabel('Name').fill('Mara Example')
+  await tabTo('[type=radio]')
+  await keyboard.press('Space')
   await keyboard.press('Enter')
   await page.getByText(`You withdrew from the contract for order #${number}.`).waitFor()
+  await page.getByText('any refund that is due').waitFor()
 
   await page.goto(`${store.url}/cart`)
   await waitForHeading(page, 'Your cart is empty')
@@ -214,13 +217,13 @@ t.test('when two customers want the last unit, one pays and the other continues 
   const firstSession = await waitForStripe(first)
 
   await getButton(second, 'Order and pay €55.40').click()
-  await waitForAlert(second, '“Poster” is in other customers’ carts.')
+  await waitForAlert(second, '“Poster” is reserved for another order.')
   await getButton(second, 'Continue with what’s available').click()
   await getButton(second, 'Order and pay €38.90').waitFor()
 
   t.equal((await store.requestAsBuyer('GET', '/page/cart?name=PO-01')).data[0].inCarts, 1)
   await addByLink(second, 'PO-01')
-  await waitForAlert(second, '“Poster” is in other customers’ carts.')
+  await waitForAlert(second, '“Poster” is reserved for another order.')
 
   // A customer who leaves Stripe Checkout keeps the reserved unit for their next order.
   await first.goto(firstSession.cancel_url ?? '')
@@ -241,6 +244,8 @@ t.test('a customer isn’t locked out by their own reservation, and emptying the
   await waitFor('the reserved unit to show', async () => (await readVase()).inCarts === 1)
 
   await page.goto(`${store.url}/p/vase`)
+  await page.getByText('Only 1 left').waitFor()
+  await page.goto(`${store.url}/search?q=vase`)
   await page.getByText('Only 1 left').waitFor()
 
   await page.goto(`${store.url}/cart`)
@@ -456,6 +461,7 @@ t.test('a buyer withdraws from two items one after the other, and their words st
   await page.getByLabel('Name').fill('Mara Example')
   await page.getByLabel('Order number').fill(`#${number}`)
   await page.getByLabel('Email').fill(email)
+  await page.getByLabel('Only some items').check()
   await page.getByLabel('Which items?').fill('The <b>scratched</b> one')
   await getButton(page, 'Confirm withdrawal').click()
   await page.getByText(`You withdrew from part of order #${number}: The <b>scratched</b> one`).waitFor()
@@ -485,6 +491,64 @@ t.test('a buyer withdraws from two items one after the other, and their words st
   const logs = logFiles.map(path => readFileSync(path, 'utf8')).join()
   t.match(logs, '"isPartial":true')
   t.notMatch(logs, /scratched|warped/)
+})
+
+t.test('a withdrawal covers what the customer chose, and promises no second refund', async t => {
+  const { number, page: sessionId } = await buy(store, stripe, { lines: [{ name: 'LP-01', quantity: 2 }] })
+  await store.requestOrThrow('POST', `/orders/${number}/refund`, { total: 74.4 })
+  const page = await open(t, `/withdraw?paid=${sessionId}`)
+  const listInvalid = () => page.locator('input:invalid').evaluateAll(inputs => inputs.map(({ name }) => name))
+
+  await page.getByLabel('Name').fill('  ')
+  t.strictSame(await listInvalid(), ['name', 'extent', 'extent'])
+  await page.getByLabel('Name').fill('Mara Example')
+  await page.getByLabel('Only some items').check()
+  await page.getByLabel('Which items?').fill(' ')
+  t.strictSame(await listInvalid(), ['items'])
+
+  await page.getByLabel('The whole order').check()
+  await getButton(page, 'Confirm withdrawal').click()
+  await page.getByText(`You withdrew from the contract for order #${number}.`).waitFor()
+  t.notMatch(await page.getByRole('main').innerText(), /refund|changes nothing/)
+
+  await page.reload()
+  await page.getByLabel('Name').fill('Mara Example')
+  await page.getByLabel('Only some items').check()
+  await page.getByLabel('Which items?').fill('One record')
+  await getButton(page, 'Confirm withdrawal').click()
+  await waitForAlert(page, 'already withdrawn from the whole order, so this request changes nothing')
+})
+
+t.test('an open cart notices that its earlier checkout was paid, or has ended', async t => {
+  await putProduct('lamp', 'Lamp', 40, 1)
+  await putProduct('scarf', 'Scarf', 29, 1)
+  const [paying, leaving] = [await openCart(t, 'LP-01'), await openCart(t, 'lamp')]
+  const [paid, ended] = [await checkOut(paying), await checkOut(leaving)]
+  await addByLink(paying, 'scarf')
+  await leaving.goto(`${store.url}/cart`)
+  await getButton(leaving, 'Order and pay').waitFor()
+
+  stripe.pay(paid.id)
+  await store.requestAsBuyer('DELETE', `/page/checkout/${ended.id}`)
+  await store.requestOrThrow('POST', '/orders', { lines: [{ name: 'lamp', quantity: 1 }] })
+  await store.reconcile()
+
+  await waitForAlert(leaving, '“Lamp” is sold out.')
+  await waitForAlert(paying, `already placed order #${paid.metadata.order}`)
+  t.strictSame(await listTitles(paying), ['Scarf'])
+  t.equal((await checkOut(paying)).amount_total, 3390)
+})
+
+t.test('a cart without an earlier checkout asks only for its items', async t => {
+  const page = await openCart(t, 'LP-01')
+  const paths = new Set<string>()
+  page.on('request', request => request.resourceType() === 'fetch' && paths.add(new URL(request.url()).pathname))
+
+  await page.reload()
+  await getButton(page, 'Order and pay').waitFor()
+  await page.waitForResponse(/page\/cart/)
+  await checkOut(page)
+  t.strictSame([...paths], ['/page/cart', '/checkout'])
 })
 
 t.test('every view passes axe and fits the screen width, in both languages and themes', async t => {

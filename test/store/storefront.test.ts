@@ -182,7 +182,8 @@ t.test('a customer selects a variant by keyboard, while another buys it', async 
   await send('POST', '/orders', { lines: [{ name: 'TS-Black-M', quantity: 16 }] })
   await send('POST', '/checkout', { lines: [{ name: 'TS-Black-M', quantity: 2 }] })
   await page.clock.fastForward(6000)
-  await page.getByText('Only 2 left · 2 in other carts').waitFor()
+  await page.getByText('Only 2 left · 2 reserved').waitFor()
+  t.equal(await getLink(page, 'Deutsch').getAttribute('href'), 'p/tour-shirt?option1=Black&option2=M&lang=de')
 
   await pressButton(page.getByRole('button', { name: 'Add to cart' }))
   await page.waitForURL('**/cart')

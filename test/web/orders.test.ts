@@ -447,7 +447,7 @@ t.test('an inquiry can be refunded', async t => {
   await store.reconcile()
 
   await openOrder(order)
-  await panel.getByText('only if this is an inquiry').waitFor()
+  await panel.getByText(/only if this is an inquiry.*whole disputed amount/).waitFor()
   await panel.getByRole('button', { name: 'Refund' }).click()
   await confirm('Refund €29.00')
   t.equal(getRefundedCents(stripe, order.page), 2900)
@@ -461,6 +461,7 @@ t.test('a customer withdraws during a bank debit, and the seller sees that but c
 
   await customer.getByRole('main').getByRole('link', { name: 'Withdraw from contract' }).click()
   await customer.getByLabel('Name').fill('Kim')
+  await customer.getByLabel('The whole order').check()
   await customer.getByRole('button', { name: 'Confirm withdrawal' }).click()
   await customer.getByRole('heading', { name: 'We received your withdrawal' }).waitFor()
 

@@ -114,6 +114,7 @@ const permissionsTable = `
   PUT    /listings/1                            s   a
   DELETE /listings/1                            s   a
   GET    /page/cart                     -     o s r a
+  GET /page/checkout/cs_1               -     o s r a
   DELETE /page/checkout/cs_1            -     o s r a
   POST   /checkout                      -     o s r a
   GET    /checkout/cs_1                 -     o s r a

@@ -57,3 +57,14 @@ t.test('after an exchange, the heading claims a return only if an item came back
   t.strictSame(describe([], oneL), ['Your replacement was canceled'])
   t.strictSame(describe([], []), ['Your order is on its way'])
 })
+
+t.test('an order without a payment says what became of its bank debit', async t => {
+  const describe = (debit: object) => describeOrderStatus({ state: 'ended', ...debit } as never).join('. ')
+
+  t.equal(describe({}), 'This order wasn’t completed. You weren’t charged.')
+  t.equal(
+    describe({ isSlow: true }),
+    'Your order was canceled. If your bank still completes the payment, we’ll refund it.',
+  )
+  t.match(describe({ hasDebitFailed: true }), /^Your payment didn’t go through\. .* haven’t collected any money\.$/)
+})

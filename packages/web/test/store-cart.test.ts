@@ -27,12 +27,15 @@ import { cartSubtotal, cartTotal, selectedDelivery } from '../src/storefront/che
 import { describeShortage } from '../src/storefront/checkout/checkout-errors.ts'
 import {
   checkoutOrder,
-  checkPreviousCheckout,
   isOrderMissing,
   pollCheckoutOrder,
-  releasePreviousCheckout,
   wasPaidTooLate,
 } from '../src/storefront/checkout/order-data.ts'
+import {
+  checkPreviousCheckout,
+  hasPreviousCheckoutClosed,
+  releasePreviousCheckout,
+} from '../src/storefront/checkout/previous-checkout.ts'
 import { findLegacyRedirect } from '../src/storefront/legacy-urls.ts'
 import { getShippingNote } from '../src/storefront/pages/shipping-note.ts'
 import { reloadStorefrontInfo, startStoreClock, watchStock } from '../src/storefront/state/live-data.ts'
@@ -56,6 +59,7 @@ const delivery = [
 ]
 const store = { state: 'open', currency: 'EUR', delivery, payMinutes: 30 }
 const session = { page: 'cs_2', url: 'http://127.0.0.1/pay', total: 20 }
+const stillOpen = { data: { state: 'unpaid' } }
 const listItems = (...data: unknown[]) => ({ data, state: 'open' })
 const readUnits = () => readStoredCart().units
 
@@ -180,15 +184,15 @@ t.test('a link adds its quantity once, up to what is available', async t => {
 })
 
 t.test('a checkout orders what the cart showed, once, in place of the previous checkout', async t => {
-  const { requests } = mockApi({ data: session })
+  const { requests } = mockApi(stillOpen, { data: session })
   updateCart({ page: 'cs_1' })
   const clicks = [beginCheckout(), beginCheckout()]
   changeQuantities({ MUG: 5 })
   t.notOk(canOrder())
   await Promise.all(clicks)
 
-  t.equal(requests.length, 1)
-  t.hasStrict(requests[0]?.[1], {
+  t.equal(requests.length, 2)
+  t.hasStrict(requests[1]?.[1], {
     lines: [{ name: 'MUG', quantity: 2, price: 8 }],
     delivery: 'Standard',
     deliveryIndex: 1,
@@ -201,6 +205,7 @@ t.test('a checkout orders what the cart showed, once, in place of the previous c
 
 t.test('a customer is never sent to pay a total that differs from the one they saw', async t => {
   for (const total of [19.99, 20.01]) {
+    updateCart({ page: undefined })
     mockApi({ data: { ...session, total } }, { data: store }, listItems(mug))
     await beginCheckout()
     t.not(location.href, session.url)
@@ -323,19 +328,45 @@ t.test('a rejected checkout updates the prices and stock, without counting reser
   }
 })
 
-t.test('whoever loses the race for the last units is told that they are in other carts', async t => {
+t.test('whoever loses the race for the last units is told that they are reserved', async t => {
   mockApi(createFailure('OUT_OF_STOCK', { short: [{ name: 'MUG', stock: 0 }] }))
   await beginCheckout()
-  assertShape(t, reducedLines.value.map(describeShortage), [/“Mug” is in other customers’ carts\./])
+  assertShape(t, reducedLines.value.map(describeShortage), [/“Mug” is reserved for another order\./])
 })
 
 t.test('a checkout that was already paid leads to its order, and a closed one is forgotten', async t => {
   updateCart({ page: 'cs_1', kept: { MUG: 2 } })
-  mockApi(createFailure('ALREADY_PAID'), createFailure('WRONG_STATE'))
+  mockApi(stillOpen, createFailure('ALREADY_PAID'), stillOpen, createFailure('WRONG_STATE'))
   await beginCheckout()
   t.equal(location.search, '?paid=cs_1')
   await beginCheckout()
   t.strictSame(readStoredCart(), { units: { MUG: 2 } })
+})
+
+t.test('items that were added since a checkout stay to be ordered, and its own are never ordered twice', async t => {
+  const lines = [{ name: 'MUG', quantity: 2 }]
+  const reload = [{ data: store }, listItems(cap)]
+
+  for (const responses of [
+    [{ data: { state: 'unpaid', isSlow: true, lines } }, ...reload, ...reload],
+    [stillOpen, createFailure('ALREADY_PAID'), { data: { state: 'paid', lines } }],
+  ]) {
+    cart.value = { units: { MUG: 2, CAP: 1 }, page: 'cs_1', kept: { MUG: 2 } }
+    mockApi(...responses)
+    await beginCheckout()
+    t.strictSame([readUnits(), location.search], [{ CAP: 1 }, ''])
+    t.equal(cartMessage.value, 'Your cart has changed. Please review it.')
+  }
+})
+
+t.test('only a cart with an earlier checkout polls it, and a failed poll changes nothing', async t => {
+  const { requests } = mockApi({ data: { isOpen: true } }, createFailure('INVALID', {}, 400), {
+    data: { isOpen: false },
+  })
+  t.strictSame([await hasPreviousCheckoutClosed(), requests], [false, []])
+
+  updateCart({ page: 'cs_1' })
+  for (const hasClosed of [false, false, true]) t.equal(await hasPreviousCheckoutClosed(), hasClosed)
 })
 
 t.test("a checkout that may have reserved items keeps its key while the store can't take payments", async t => {

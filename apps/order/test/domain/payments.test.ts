@@ -386,8 +386,10 @@ t.test('a chargeback of an order without adjustments is booked, and so is its re
 })
 
 t.test('a late payment is booked, and owed until it is refunded', async t => {
-  const { pay, read, listOwed, readSales } = await createShop()
-  await pay({ payment: paid, change: { state: 'cancelled' } })
+  const { pay, change, read, listOwed, readSales } = await createShop()
+  await change({ state: 'cancelled' })
+  await pay({ payment: paid, change: { state: 'cancelled', extras } })
+  t.strictSame(read().extras, extras)
   t.equal(calculateRefundBalance(read()).due, 77.01)
   t.strictSame(await listOwed(), [1])
 

@@ -149,11 +149,15 @@ export const BuyerOrder = Type.Object(
       Type.Enum(['unpaid', 'paid', 'packed', 'refunded', 'ended']),
       '`packed` means shipped or ready for pickup, and `ended` means closed without a payment.',
     ),
-    isSlow: Type.Boolean({ description: 'The customer is paying by bank debit, which takes several days.' }),
+    isSlow: member(
+      Type.Boolean(),
+      'A bank debit is pending, which takes several days. If `state` is `ended`, it is refunded once it arrives.',
+    ),
+    hasDebitFailed: optional(Type.Boolean(), 'True if the bank debit has failed.'),
     total: member(Type.Number(), 'The total of the lines and extras.'),
     isTotalEstimated: optional(
       Type.Boolean(),
-      "True if a bank debit is pending and Stripe couldn't be read, so the amounts lack any discount or tax.",
+      "True if Stripe couldn't be read for a bank debit, so the amounts lack any discount or tax.",
     ),
     refunded: member(Type.Number(), 'The amount refunded so far.'),
     refundedOutside: optional(Type.Number(), "The part of `refunded` that didn't go through Stripe, such as cash."),

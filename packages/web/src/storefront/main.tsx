@@ -8,16 +8,23 @@ import { useLayoutEffect, useState } from 'preact/hooks'
 import { catchApiError } from '../shared/api.ts'
 import { installClickGuard } from '../shared/ui/click-guard.ts'
 import { installFocusRecovery } from '../shared/ui/focus.ts'
-import { addToStoreCart, cart, cartCount, countOwnUnits, rememberTitles } from './checkout/cart.ts'
-import { formatItemTitle, loadCartItems, pricedCartCount } from './checkout/cart-items.ts'
+import { addToStoreCart, cart, countOwnUnits, rememberTitles } from './checkout/cart.ts'
+import { countOwnUnitsByListing, formatItemTitle, loadCartItems, pricedCartCount } from './checkout/cart-items.ts'
 import { listBrowserRegions } from './checkout/cart-totals.ts'
 import { CheckoutPage } from './checkout/checkout-page.tsx'
-import { checkPreviousCheckout } from './checkout/order-data.ts'
+import { checkPreviousCheckout, hasPreviousCheckoutClosed } from './checkout/previous-checkout.ts'
 import { findLegacyRedirect } from './legacy-urls.ts'
 import type { ChosenItem } from './pages/product-page.tsx'
-import { startStoreClock, watchStock } from './state/live-data.ts'
+import { pollWhileVisible, startStoreClock, watchStock } from './state/live-data.ts'
 import { StockWatcher } from './state/live-stock.ts'
-import { browserRegion, chosenCountry, ownReservedUnits, setPageData, toStoreUrl } from './state/store-info.ts'
+import {
+  browserRegion,
+  chosenCountry,
+  ownListingUnits,
+  ownReservedUnits,
+  setPageData,
+  toStoreUrl,
+} from './state/store-info.ts'
 import { Storefront } from './storefront.tsx'
 
 /** How long the other images wait for a page's first ones, which can be large if they have no thumbnails. */
@@ -63,6 +70,12 @@ function followLegacyUrl(): boolean {
   return url !== null
 }
 
+/** Once the visitor's checkout has closed, the units that are reserved are someone else's. */
+async function watchPreviousCheckout(): Promise<void> {
+  await checkPreviousCheckout(kind === 'home')
+  pollWhileVisible(async () => (await hasPreviousCheckoutClosed()) && checkPreviousCheckout(false))
+}
+
 function showDeferredImages(): void {
   document.documentElement.classList.add('loaded')
 }
@@ -92,9 +105,11 @@ if (!followLegacyUrl()) {
   effect(() => {
     chosenCountry.value = cart.value.country
     ownReservedUnits.value = countOwnUnits()
+    ownListingUnits.value = countOwnUnitsByListing()
   })
-  if (checkoutKind === null) void checkPreviousCheckout(kind === 'home')
+  if (checkoutKind === null) void watchPreviousCheckout()
 
   // The number on the cart's link depends on the items' limits and stock. The cart page loads them itself.
-  if (kind !== 'cart' && cartCount.value > 0) void catchApiError(() => loadCartItems())
+  const names = new Set([...Object.keys(cart.value.units), ...countOwnUnits().keys()])
+  if (kind !== 'cart' && names.size > 0) void catchApiError(() => loadCartItems([...names]))
 }

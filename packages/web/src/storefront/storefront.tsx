@@ -1,7 +1,9 @@
 import type { StorefrontContent, StorefrontPageData } from '@bazaar/contract'
 import type { ComponentChildren } from 'preact'
+import { useState } from 'preact/hooks'
 import { t } from '../shared/i18n.ts'
 import { BrowsePage, getBrowseHeading } from './pages/browse-page.tsx'
+import { getSelectionLink, type OptionSelection } from './pages/option-picker.tsx'
 import { type ChosenItem, StoreProductPage } from './pages/product-page.tsx'
 import { storefrontInfo, toStoreUrl } from './state/store-info.ts'
 import { StoreFrame } from './ui/frame.tsx'
@@ -17,21 +19,31 @@ interface StorefrontProps {
 }
 
 export function Storefront(props: StorefrontProps) {
+  const { content, link } = props.data
+
+  // A product's selected options are kept here, because the links to other languages have them too.
+  const [selection, setSelection] = useState(content.kind === 'product' ? content.selection : [])
+
   return (
-    <StoreFrame link={props.data.link} cartCount={props.cartCount ?? 0}>
-      <PageContent {...props} />
+    <StoreFrame link={getSelectionLink(link, selection)} cartCount={props.cartCount ?? 0}>
+      <PageContent {...props} selection={selection} onSelect={setSelection} />
     </StoreFrame>
   )
 }
 
-function PageContent({ data: { content }, checkoutPage, onAddToCart }: StorefrontProps) {
+interface PageContentProps extends StorefrontProps {
+  selection: OptionSelection
+  onSelect: (selection: OptionSelection) => void
+}
+
+function PageContent({ data: { content }, checkoutPage, selection, onSelect, onAddToCart }: PageContentProps) {
   switch (content.kind) {
     case 'home':
     case 'category':
     case 'search':
       return <BrowsePage content={content} />
     case 'product':
-      return <StoreProductPage content={content} onAddToCart={onAddToCart} />
+      return <StoreProductPage content={{ ...content, selection }} onSelect={onSelect} onAddToCart={onAddToCart} />
     case 'policy':
       return (
         <main>

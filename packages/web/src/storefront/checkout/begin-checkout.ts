@@ -18,6 +18,7 @@ import {
   clearCheckoutSession,
   countUnits,
   findUnansweredCheckout,
+  hasNewItems,
   readStoredCart,
   type SentCheckout,
   updateCart,
@@ -25,6 +26,7 @@ import {
 import { cartItems, loadCartItems, orderableLines, updateCartItem } from './cart-items.ts'
 import { cartCountry, cartTotal, selectedDelivery } from './cart-totals.ts'
 import { describeCheckoutError } from './checkout-errors.ts'
+import { checkPreviousCheckout } from './previous-checkout.ts'
 
 /** How long a checkout request is retried. During a flash sale, a customer may have to wait a minute. */
 const checkoutRetryTimeoutMs = 90_000
@@ -68,12 +70,12 @@ export async function beginCheckout(): Promise<void> {
 
   try {
     const body = describeCart()
-    const session = await openSession(body)
+    if (cart.value.page !== undefined) await catchUpWithPreviousCheckout()
+    const session = isSameOrder(body, describeCart()) ? await openSession(body) : null
 
     // Never send the customer to pay for anything but what they see. Another tab or a new price can change the cart.
-    const isCartUnchanged = isSameOrder(body, describeCart())
-    const isTotalUnchanged = Math.abs(session.total - cartTotal.value) < 0.005
-    if (isCartUnchanged && isTotalUnchanged) return location.assign(session.url)
+    const isCartUnchanged = session !== null && isSameOrder(body, describeCart())
+    if (isCartUnchanged && Math.abs(session.total - cartTotal.value) < 0.005) return location.assign(session.url)
 
     await reloadCart()
     cartMessage.value = isCartUnchanged
@@ -88,6 +90,12 @@ export async function beginCheckout(): Promise<void> {
   }
 
   checkoutStatus.value = 'none'
+}
+
+/** The shop accepts a new checkout next to one whose bank debit has just begun, which would order its items twice. */
+async function catchUpWithPreviousCheckout(): Promise<void> {
+  await checkPreviousCheckout(false)
+  if (cart.value.page === undefined) await reloadCart()
 }
 
 /**
@@ -206,7 +214,13 @@ const reloadCart = () => catchApiError(() => Promise.all([reloadStorefrontInfo()
 async function handleCheckoutError(error: ApiRequestError): Promise<void> {
   const { reason, details } = error
   const { page: paid } = cart.value
-  if (reason === 'ALREADY_PAID' && paid !== undefined) return location.assign(toStoreUrl('order', { paid }))
+  if (reason === 'ALREADY_PAID' && paid !== undefined) {
+    if (!hasNewItems()) return location.assign(toStoreUrl('order', { paid }))
+
+    await checkPreviousCheckout(false)
+    cartMessage.value = t('Your cart has changed. Please review it.')
+    return
+  }
 
   applyReportedChanges(details)
   if (outdatedPageReasons.includes(reason)) await reloadCart()

@@ -53,6 +53,17 @@ export function getMaxQuantity({ name, available, limit }: CartItem): number {
   return Math.min(available + (countOwnUnits().get(name) ?? 0), limit)
 }
 
+/** Adds up `countOwnUnits` by the link of each loaded item's listing. */
+export function countOwnUnitsByListing(): ReadonlyMap<string, number> {
+  const unitsByLink = new Map<string, number>()
+  for (const [name, units] of countOwnUnits()) {
+    const link = cartItems.value.get(name)?.link
+    if (link !== undefined) unitsByLink.set(link, (unitsByLink.get(link) ?? 0) + units)
+  }
+
+  return unitsByLink
+}
+
 export const isCartLoaded = computed(() => Object.keys(cart.value.units).every(name => cartItems.value.has(name)))
 
 export const cartLines = computed((): CartLine[] =>

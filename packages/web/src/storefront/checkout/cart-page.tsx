@@ -5,29 +5,35 @@ import { pollWhileVisible } from '../state/live-data.ts'
 import { formatStorePrice, toStoreUrl } from '../state/store-info.ts'
 import { FramedImage } from '../ui/framed-image.tsx'
 import { addLinkProblem, followAddLink, hasAddLink } from './add-link.ts'
-import { resumeCheckout } from './begin-checkout.ts'
-import { cart, cartCount } from './cart.ts'
+import { checkoutStatus, resumeCheckout } from './begin-checkout.ts'
+import { cart, cartCount, hasNewItems } from './cart.ts'
 import { changeQuantities, swapVariant } from './cart-actions.ts'
 import { type CartLine, cartLines, isCartLoaded, loadCartItems } from './cart-items.ts'
 import { CartSummary } from './cart-summary.tsx'
 import { LoadingPage, MessagePage } from './components.tsx'
-import { checkPreviousCheckout, releasePreviousCheckout } from './order-data.ts'
+import {
+  checkPreviousCheckout,
+  hasPreviousCheckoutClosed,
+  placedOrder,
+  releasePreviousCheckout,
+} from './previous-checkout.ts'
 
 export function CartPage() {
   const lines = cartLines.value
   const isLoaded = isCartLoaded.value
-  const linkNotice = addLinkProblem.value && (
-    <p class="notice problem" role="alert">
-      {addLinkProblem.value}
-    </p>
-  )
 
   useEffect(() => {
     // A cart that was paid in the meantime leads to its order, unless the customer has come to buy something else.
-    const previousCheckout = checkPreviousCheckout(!hasAddLink())
+    const check = () => checkPreviousCheckout(!hasAddLink() && !hasNewItems())
+    const firstCheck = check()
+
     const refresh = async () => {
-      if (hasAddLink()) await previousCheckout.then(followAddLink)
+      if (hasAddLink()) await firstCheck.then(followAddLink)
+
+      // Without loading the stock in between, the units that an ended checkout released would look like someone else's.
+      const hasClosed = isCartLoaded.value && checkoutStatus.value === 'none' && (await hasPreviousCheckoutClosed())
       await loadCartItems()
+      if (hasClosed) await check()
       void resumeCheckout()
     }
 
@@ -50,7 +56,11 @@ export function CartPage() {
   }
 
   if (lines.length === 0) {
-    return <MessagePage title={t('Your cart is empty')}>{linkNotice}</MessagePage>
+    return (
+      <MessagePage title={t('Your cart is empty')}>
+        <CartNotices />
+      </MessagePage>
+    )
   }
 
   return (
@@ -61,7 +71,7 @@ export function CartPage() {
           {t('Continue shopping')}
         </a>
       </div>
-      {linkNotice}
+      <CartNotices />
       <div class="columns cart">
         <ul class="lines">
           {lines.map(line => (
@@ -71,6 +81,28 @@ export function CartPage() {
         <CartSummary />
       </div>
     </div>
+  )
+}
+
+function CartNotices() {
+  const placed = placedOrder.value
+
+  return (
+    <>
+      {placed && (
+        <p class="notice" role="alert">
+          {t('You’ve already placed <a>order #{number}</a>, so its items were removed from your cart.', {
+            number: placed.number,
+            a: text => <a href={toStoreUrl('order', { paid: placed.sessionId })}>{text}</a>,
+          })}
+        </p>
+      )}
+      {addLinkProblem.value && (
+        <p class="notice problem" role="alert">
+          {addLinkProblem.value}
+        </p>
+      )}
+    </>
   )
 }
 

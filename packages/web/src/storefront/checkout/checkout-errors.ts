@@ -100,7 +100,7 @@ export function describeShortage({ item, title, max }: Pick<CartLine, 'item' | '
   if (max > 0) return t('Only {count} of “{title}” are left.', { count: max, title })
 
   return item.inCarts > 0
-    ? t('“{title}” is in other customers’ carts. If they don’t pay, it becomes available again.', { title })
+    ? t('“{title}” is reserved for another order. If that isn’t paid, it becomes available again.', { title })
     : t('“{title}” is sold out.', { title })
 }
 

@@ -1,5 +1,6 @@
 import type { WithdrawalReceipt } from '@bazaar/contract'
 import { maxWithdrawnItemsLength } from '@bazaar/contract/api/limits'
+import { sumAmounts } from '@bazaar/contract/rules/money'
 import type { ComponentProps } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { type ApiRequestError, catchApiError, requestWithRetry } from '../../shared/api.ts'
@@ -8,7 +9,14 @@ import { toStoreUrl } from '../state/store-info.ts'
 import { checkoutOrder, getCheckoutSessionId, isOrderMissing, pollCheckoutOrder } from './order-data.ts'
 import { describeWithdrawalReceipt } from './order-wording.ts'
 
-type Receipt = WithdrawalReceipt & { name: string }
+type Receipt = WithdrawalReceipt & {
+  name: string
+  /** Whether the customer asked for part of an order that they had already withdrawn from as a whole. */
+  isAlreadyCovered: boolean
+}
+
+/** `required` accepts text that is only spaces, and blank items would mean the whole order. */
+const notBlank = { required: true, pattern: '[\\s\\S]*[^\\s\\p{Cc}][\\s\\S]*', title: t('Enter more than spaces.') }
 
 /**
  * The form for withdrawing from a purchase. EU law (Directive 2011/83/EU, Article 11a) requires two steps: a link that
@@ -40,7 +48,7 @@ export function WithdrawalPage() {
     <form class="page narrow stack roomy" onSubmit={submit}>
       <h1>{t('Withdraw from contract')}</h1>
       <p class="quiet">{t('You don’t need to give a reason. You’ll get a confirmation with the date and time.')}</p>
-      <Field label={t('Name')} name="name" autocomplete="name" maxLength={200} required />
+      <Field label={t('Name')} name="name" autocomplete="name" maxLength={200} {...notBlank} />
       {sessionId === null ? (
         <>
           <Field label={t('Order number')} name="number" inputMode="numeric" pattern=" *#?[1-9]\d{0,14} *" required />
@@ -56,12 +64,7 @@ export function WithdrawalPage() {
       ) : (
         <Field key="known number" label={t('Order number')} value={order?.number ?? ''} readOnly />
       )}
-      <Field
-        label={t('Which items?')}
-        name="items"
-        placeholder={t('Leave blank for the whole order')}
-        maxLength={maxWithdrawnItemsLength}
-      />
+      <ExtentChoice />
       <div>
         <div role="alert">{error && <p class="notice problem">{describeWithdrawalError(error)}</p>}</div>
         <button type="submit" class="button primary large" disabled={isSending}>
@@ -69,6 +72,31 @@ export function WithdrawalPage() {
         </button>
       </div>
     </form>
+  )
+}
+
+/** Nothing is preselected, so that Enter in an earlier field can't withdraw from more than the customer meant to. */
+function ExtentChoice() {
+  const [extent, setExtent] = useState<'all' | 'some' | null>(null)
+  const radio = { type: 'radio', name: 'extent', autocomplete: 'off', required: true } as const
+
+  return (
+    <>
+      <fieldset>
+        <legend class="field">{t('What are you withdrawing from?')}</legend>
+        <label class="method row">
+          <input {...radio} checked={extent === 'all'} onChange={() => setExtent('all')} />
+          {t('The whole order')}
+        </label>
+        <label class="method row">
+          <input {...radio} checked={extent === 'some'} onChange={() => setExtent('some')} />
+          {t('Only some items')}
+        </label>
+      </fieldset>
+      {extent === 'some' && (
+        <Field label={t('Which items?')} name="items" maxLength={maxWithdrawnItemsLength} {...notBlank} />
+      )}
+    </>
   )
 }
 
@@ -82,7 +110,7 @@ const Field = ({ label, ...inputProps }: ComponentProps<'input'> & { label: stri
 async function sendWithdrawal(fields: FormData, sessionId: string | null): Promise<Receipt> {
   // Text that is pasted from an email can have tabs.
   const read = (field: string) =>
-    String(fields.get(field))
+    String(fields.get(field) ?? '')
       .replace(/\p{Cc}+/gu, ' ')
       .trim()
 
@@ -96,12 +124,14 @@ async function sendWithdrawal(fields: FormData, sessionId: string | null): Promi
     authToken: null,
     isRepeatable: true,
   })
-  return { ...data, name }
+  return { ...data, name, isAlreadyCovered: body.items !== undefined && !data.isPartial }
 }
 
 function describeWithdrawalError({ reason, details }: ApiRequestError): string {
   if (reason === 'ORDER_NOT_FOUND') return t('We couldn’t find an order with this number and email address.')
-  if (reason === 'WRONG_STATE') return t('This order wasn’t paid, so there is nothing to withdraw from.')
+  if (reason === 'WRONG_STATE') {
+    return t('This order wasn’t paid or was already canceled, so there is nothing to withdraw from.')
+  }
   if (details.cause === 'withdrawal-limit') {
     return t('This order has too many withdrawals. Please write to us, or withdraw from the whole order.')
   }
@@ -111,6 +141,8 @@ function describeWithdrawalError({ reason, details }: ApiRequestError): string {
 
 function ReceiptView({ receipt, sessionId }: { receipt: Receipt; sessionId: string | null }) {
   const [time, statement] = describeWithdrawalReceipt(receipt, receipt.number)
+  const order = checkoutOrder.value
+  const isRefunded = order !== null && sumAmounts([order.refunded, order.pendingRefunds ?? 0]) >= order.total
 
   // The form that had the focus is gone, and a screen reader should announce what replaced it.
   const heading = useRef<HTMLHeadingElement>(null)
@@ -121,6 +153,13 @@ function ReceiptView({ receipt, sessionId }: { receipt: Receipt; sessionId: stri
       <h1 ref={heading} tabIndex={-1}>
         {t('We received your withdrawal')}
       </h1>
+      {receipt.isAlreadyCovered && (
+        <p class="notice problem" role="alert">
+          {t(
+            'You had already withdrawn from the whole order, so this request changes nothing. To keep some items, please write to us.',
+          )}
+        </p>
+      )}
       <p class="notice">
         <b>{time}</b>
         <br />
@@ -129,8 +168,11 @@ function ReceiptView({ receipt, sessionId }: { receipt: Receipt; sessionId: stri
         {receipt.name}
       </p>
       <p>
-        {receipt.isMailed ? t('We’re emailing you a copy.') : t('Please print or save this page.')}{' '}
-        {t('We’ll be in touch about your refund, and about returning anything that has already shipped.')}
+        {receipt.isMailed && !receipt.isAlreadyCovered
+          ? t('We’re emailing you a copy.')
+          : t('Please print or save this page.')}{' '}
+        {!isRefunded &&
+          t('We’ll be in touch about any refund that is due, and about returning anything that has already shipped.')}
       </p>
       <div class="row wrap">
         <button type="button" class="button" onClick={() => print()}>

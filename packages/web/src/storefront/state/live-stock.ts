@@ -1,8 +1,8 @@
-import type { ProductContent, ProductPageVariant, ProductTile, StockPoll } from '@bazaar/contract'
+import type { ProductContent, ProductPageVariant, ProductTile, StockLevel, StockPoll } from '@bazaar/contract'
 import { createContext } from 'preact'
 import { useContext, useEffect, useState } from 'preact/hooks'
 import type { watchStock as WatchStock } from './live-data.ts'
-import { ownReservedUnits } from './store-info.ts'
+import { ownListingUnits, ownReservedUnits } from './store-info.ts'
 
 /** The browser provides this. Polling needs the browser's globals, so it's kept out of the server bundle. */
 export const StockWatcher = createContext<typeof WatchStock>(() => () => {})
@@ -20,8 +20,10 @@ export function useLiveTiles(tiles: readonly ProductTile[]): readonly ProductTil
     return watchStock(query, ({ listings }) => setStock(listings))
   }, [tiles])
 
-  if (stock === null) return tiles
-  return tiles.map((tile, index) => ({ ...tile, ...(stock[index] ?? { available: 0, inCarts: 0 }) }))
+  return tiles.map((tile, index) => {
+    const current = stock === null ? tile : { ...tile, ...(stock[index] ?? { available: 0, inCarts: 0 }) }
+    return addOwnUnits(current, ownListingUnits.value.get(tile.link))
+  })
 }
 
 /** Returns a product's variants with current prices and stock. Reloads the page if its `revision` changes. */
@@ -36,12 +38,15 @@ export function useLiveVariants({ id, revision, variants }: ProductContent): rea
     })
   }, [id])
 
-  if (stock === null) return variants
   return variants.map((variant, index) => {
-    const [available, inCarts, price] = stock[index] ?? [0, 0, variant.price]
-
-    // What the visitor has reserved is available to them, because their next checkout takes it over.
-    const own = Math.min(ownReservedUnits.value.get(variant.name) ?? 0, inCarts)
-    return { ...variant, available: available + own, inCarts: inCarts - own, price }
+    const [available, inCarts, price] = stock?.[index] ?? [0, 0, variant.price]
+    const current = stock === null ? variant : { ...variant, available, inCarts, price }
+    return addOwnUnits(current, ownReservedUnits.value.get(variant.name))
   })
+}
+
+/** What the visitor has reserved is available to them, because their next checkout takes it over. */
+function addOwnUnits<Stock extends StockLevel>(stock: Stock, reserved = 0): Stock {
+  const own = Math.min(reserved, stock.inCarts)
+  return { ...stock, available: stock.available + own, inCarts: stock.inCarts - own }
 }

@@ -42,6 +42,9 @@ export const isUpcoming = (opens: string | null): opens is string =>
 /** The units that this visitor's own unpaid checkout holds, by name. Only the browser knows them. */
 export const ownReservedUnits = signal<ReadonlyMap<string, number>>(new Map())
 
+/** The same units, by the link of their listing. */
+export const ownListingUnits = signal<ReadonlyMap<string, number>>(new Map())
+
 export function formatStorePrice(amount: number): string {
   const { currency } = storefrontInfo.value
   const display = chooseCurrencyDisplay(currency, [chosenCountry.value, browserRegion.value])

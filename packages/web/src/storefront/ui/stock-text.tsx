@@ -37,13 +37,13 @@ function describeLaunch(opens: string): string {
 export function StockLine({ stock }: { stock: StockLevel }) {
   if (isOutOfStock(stock)) return <span class="visually-hidden">{t('Sold out')}</span>
 
+  // A cart reserves units for minutes, but a bank debit or a Pay later order for days, so this names no cart or time.
   const { available, inCarts } = stock
-  const held = t('{count} in other carts', { count: inCarts })
+  const held = t('{count} reserved', { count: inCarts })
   if (available <= 0) {
-    const minutes = Math.ceil(storefrontInfo.value.payMinutes)
     return (
       <>
-        <span class="low">{held}.</span> {t('Check back in {count} minutes.', { count: minutes })}
+        <span class="low">{held}.</span> {t('Items that aren’t paid for go back on sale.')}
       </>
     )
   }

@@ -59,9 +59,17 @@ export class BuyerOrders {
     return (await settler.settle(order.number, true).catch(rethrowUnexpected)) ?? order
   }
 
-  /** If Stripe doesn't respond in time, the buyer still sees their order, but its payment has no `amount`. */
-  async addDebitAmounts(order: StoreOrder): Promise<StoreOrder> {
-    return (await this.#deps.pendingDebits.addAmounts(order).catch(rethrowUnexpected)) ?? order
+  /** Whether a session can still be paid, as far as the shop knows. Open carts poll this, so it never asks Stripe. */
+  async isOpen(sessionId: string): Promise<boolean> {
+    const order = await this.#deps.orders.findByStripeId(sessionId)
+    return order?.payment.sessionId === sessionId && order.state === 'held' && order.payment.status === 'open'
+  }
+
+  /** Call this only for a completed checkout. If Stripe doesn't respond in time, the buyer still sees their order. */
+  async addDebitAmounts(order: StoreOrder): Promise<{ order: StoreOrder; isTotalEstimated: boolean }> {
+    const { pendingDebits } = this.#deps
+    const shown = (await pendingDebits.addAmounts(order).catch(rethrowUnexpected)) ?? order
+    return { order: shown, isTotalEstimated: pendingDebits.lacksAmounts(shown) }
   }
 
   /** `replacements` has those that are about to ship, or have shipped and weren't returned or replaced in turn. */

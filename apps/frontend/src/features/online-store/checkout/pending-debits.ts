@@ -1,6 +1,6 @@
-import { BazaarError, type Clock, waitAtMost } from '@bazaar/contract'
+import { BazaarError, type Clock, waitAtMost, wasPaid } from '@bazaar/contract'
 import { LRUCache } from 'lru-cache'
-import { fromMinorUnits } from '../payments/amounts.ts'
+import { fromMinorUnits, getOrderAmount, toMinorUnits } from '../payments/amounts.ts'
 import { type PaymentAccount, requireStripe } from '../payments/payment-account.ts'
 import { bookAdjustments, getSessionAmounts, type SessionAmounts } from '../payments/settlement.ts'
 import type { StoreOrder } from '../payments/settlement-types.ts'
@@ -19,8 +19,8 @@ interface DebitRead {
 }
 
 /**
- * Stripe's discount and tax are saved in an order only once it's paid. While a bank debit is pending, this reads them
- * from Stripe for the customer's order page and emails.
+ * Stripe's discount and tax are saved in an order only once it's paid. While a bank debit is pending, and after it has
+ * failed, this reads them from Stripe for the customer's order page and emails.
  */
 export class PendingDebits {
   readonly #account: PaymentAccount
@@ -39,16 +39,15 @@ export class PendingDebits {
   }
 
   /**
-   * Returns a copy of the order with its pending debit's total, discount and tax. An order without a pending debit, or
-   * whose session Stripe doesn't have, is returned unchanged. Never save the copy: settlement treats a payment that has
-   * an `amount` as already recorded, and wouldn't place the order.
+   * Takes an order whose checkout was completed, and returns a copy with Stripe's total, discount and tax. An order
+   * that already has them, or whose session Stripe doesn't have, is returned unchanged. Never save the copy: settlement
+   * treats a payment that has an `amount` as already recorded, and wouldn't place the order.
    *
    * @throws BazaarError if Stripe can't be asked, or doesn't respond in time
    */
   async addAmounts(order: StoreOrder): Promise<StoreOrder> {
     const { payment } = order
-    const amounts =
-      payment.status === 'processing' && !payment.isVoid ? await this.#getAmounts(payment.sessionId) : null
+    const amounts = this.lacksAmounts(order) ? await this.#getAmounts(payment.sessionId) : null
     if (amounts === null) return order
 
     const { currency } = this.#account
@@ -58,6 +57,16 @@ export class PendingDebits {
       extras: bookAdjustments(order, amounts, currency).extras,
       payment: { ...payment, amount: fromMinorUnits(amounts.total, currency), tax },
     }
+  }
+
+  /** Whether an order whose checkout was completed may lack Stripe's discount and tax. */
+  lacksAmounts(order: StoreOrder): boolean {
+    const { status, amount, isVoid, currency = this.#account.currency } = order.payment
+    if (isVoid) return false
+    if (amount === undefined) return status === 'processing' || status === 'unpaid'
+
+    // Up to 2.0, a payment that arrived after its order was canceled was recorded without them.
+    return !wasPaid(order) && toMinorUnits(amount, currency) !== getOrderAmount(order, currency)
   }
 
   async #getAmounts(sessionId: string): Promise<SessionAmounts | null> {

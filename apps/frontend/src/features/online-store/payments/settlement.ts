@@ -111,7 +111,10 @@ function recordPayment(order: StoreOrder, snapshot: PaymentSnapshot, context: Se
   // is asked to check, because a shop that was restored from a backup may have shipped the order before the restore.
   const message = 'It was paid, but its items had been released, so the shop refunds it. Check that it has not shipped.'
   const refund = amount > 0 ? { refundRequest: { total: amount }, mismatch: { message, since: context.now } } : {}
-  const change = order.state === 'cancelled' ? undefined : { state: 'cancelled' as const }
+
+  // A 2.0 leader rejects `extras` for a canceled order, which would block the refund. Next to `state`, it ignores them.
+  const { extras } = bookAdjustments(order, getSessionAmounts(snapshot), context.currency)
+  const change = { state: 'cancelled' as const, extras }
   return { payment: { ...payment, ...describeLines(order, snapshot, context.currency), ...refund }, change }
 }
 

@@ -8,7 +8,6 @@ import {
   calculateOrderTotal,
   chooseLanguage,
   dataEnvelope,
-  isAbandonedCart,
   isPickup,
   type LoggedOrder,
   maxCartLookupItems,
@@ -18,6 +17,7 @@ import {
   sumStripeRefunds,
   WithdrawalReceipt,
   WithdrawalRequest,
+  wasPaid,
 } from '@bazaar/contract'
 import { getOriginalNumber } from '@bazaar/contract/log/original-numbers'
 import { isPickedUp } from '@bazaar/contract/rules/order-status'
@@ -57,7 +57,7 @@ type BuyerOrderDeps = Pick<FeatureContext, 'buyers' | 'orderNumbers'> & Pick<Sto
 export async function checkoutRoutes(app: PublicApp, deps: CheckoutRouteDeps): Promise<void> {
   registerCartRoute(app, deps)
   registerBeginRoute(app, deps)
-  registerReleaseRoute(app, deps)
+  registerSessionRoutes(app, deps)
 }
 
 function registerCartRoute(app: PublicApp, { cache, store, listings }: CheckoutRouteDeps): void {
@@ -126,7 +126,16 @@ function registerBeginRoute(app: PublicApp, deps: CheckoutRouteDeps): void {
   )
 }
 
-function registerReleaseRoute(app: PublicApp, { payments }: CheckoutRouteDeps): void {
+function registerSessionRoutes(app: PublicApp, { payments }: CheckoutRouteDeps): void {
+  app.get(
+    '/page/checkout/:page',
+    { ...publicRoute, schema: { hide: true, params: SessionParams } },
+    async ({ params: { page } }, reply) => {
+      reply.header('cache-control', 'no-store')
+      return { data: { isOpen: await payments.buyerOrders.isOpen(page) } }
+    },
+  )
+
   app.delete(
     '/page/checkout/:page',
     { ...publicRoute, schema: { hide: true, params: SessionParams } },
@@ -159,10 +168,25 @@ export async function buyerOrderRoutes(app: PublicApp, deps: BuyerOrderDeps): Pr
       if (!store.exists) throw new BazaarError('STORE_CLOSED', 'this shop has no online store')
 
       // The page is still useful without the address, and an open cart has none.
-      const order = await buyerOrders.addDebitAmounts(await buyerOrders.find(page))
-      const record = isAbandonedCart(order) ? null : await buyers.get(order.number).catch(rethrowUnexpected)
+      const found = await buyerOrders.find(page)
+      const { status, isVoid } = found.payment
+      const isOpenCart = status === 'open' && !wasPaid(found)
+      const record = isOpenCart ? null : await buyers.get(found.number).catch(rethrowUnexpected)
+
+      // An abandoned cart is `unpaid` too, but only a completed checkout saves a buyer.
+      const hasDebitFailed = status === 'unpaid' && !isVoid && record?.isComplete === true
+      const { order, isTotalEstimated } =
+        status === 'unpaid' && !hasDebitFailed
+          ? { order: found, isTotalEstimated: false }
+          : await buyerOrders.addDebitAmounts(found)
+
       const { takenBack, replacements: orders } = await buyerOrders.readExchanges(order)
-      const data = { ...toBuyerOrder(order, record ?? null, store.settings), takenBack }
+      const data = {
+        ...toBuyerOrder(order, record ?? null, store.settings),
+        ...(hasDebitFailed && { hasDebitFailed }),
+        ...(isTotalEstimated && { isTotalEstimated }),
+        takenBack,
+      }
       const replacements = orders.map(other => toShipment(other, record?.buyer?.address))
       return { data: replacements.length === 0 ? data : { ...data, replacements } }
     },
@@ -208,11 +232,10 @@ function toBuyerOrder(order: StoreOrder, record: BuyerRecord | null, settings: S
     number,
     originalNumber: getOriginalNumber(order),
     state,
-    isSlow: payment.status === 'processing',
+    isSlow: payment.status === 'processing' && !payment.isVoid,
     ...toShipment(order, address),
     extras: [...extras],
     total: calculateOrderTotal(order),
-    ...(payment.status === 'processing' && payment.amount === undefined && { isTotalEstimated: true }),
     refunded,
     refundedOutside: Math.max(0, sumAmounts([refunded, -sumStripeRefunds(order)])) || undefined,
     ...(state === 'refunded' && { pendingRefunds: sumUnfinishedRefunds(order, Date.now()) }),
@@ -239,7 +262,9 @@ function toShipment({ lines, shipped, tracking }: LoggedOrder, address: Address 
 function getBuyerState(order: StoreOrder): BuyerOrder['state'] {
   const { state, packed, refunded = 0, payment } = order
   if (payment.isVoid) return 'ended'
-  if (state === 'held') return 'unpaid'
+
+  // A debit can outlast its reservation, and still places the order if the items are there when it arrives.
+  if (state === 'held' || (state === 'expired' && payment.status === 'processing')) return 'unpaid'
   if (state !== 'placed') return payment.status === 'paid' || refunded > 0 ? 'refunded' : 'ended'
   if (refunded > 0 && refunded >= calculateOrderTotal(order)) return 'refunded'
 

@@ -45,3 +45,14 @@ t.test('a read that has failed is tried again', async t => {
   await t.rejects(readAmount(), { reason: 'PAYMENT_DOWN' })
   t.equal(await readAmount(), 12)
 })
+
+t.test('a late payment that 2.0 recorded without its discount gets it from Stripe', async t => {
+  const readPayment = t.captureFn(async () => snapshot)
+  const debits = new PendingDebits({ stripe: { readPayment }, currency: 'EUR' } as never, createClock())
+  const late = { ...order, state: 'cancelled', paid: 0, payment: { ...order.payment, status: 'paid', amount: 12 } }
+  const extras = [{ title: 'Discount', price: -12 }]
+
+  await debits.addAmounts({ ...late, extras } as StoreOrder)
+  t.equal(readPayment.calls.length, 0, 'an order that has it needs no read')
+  t.strictSame((await debits.addAmounts(late as StoreOrder)).extras, extras)
+})

@@ -113,6 +113,9 @@ function testRows(title: string, rows: readonly Row[]): void {
 const none = { type: 'none' } as const
 const expire = { type: 'expireSession' } as const
 const cancel = { change: { state: 'cancelled' } } as const
+const cancelLate = (...extras: { title: string; price: number }[]) => ({
+  change: { state: 'cancelled' as const, extras: [shipping, ...extras] },
+})
 const place = (...extras: { title: string; price: number }[]) => ({
   change: { state: 'placed' as const, extras: [shipping, ...extras] },
 })
@@ -169,26 +172,35 @@ testRows('a payment', [
     'is refunded if the stock is gone',
     createOrder('expired', open),
     paid,
-    update({ ...charged, ...lateRefund }, cancel),
+    update({ ...charged, ...lateRefund }, cancelLate()),
     { wasRejected: true },
   ],
   [
     'is refunded if the order was canceled',
     createOrder('cancelled', unpaid),
     paid,
-    update({ ...charged, ...lateRefund }),
+    update({ ...charged, ...lateRefund }, cancelLate()),
+  ],
+  [
+    'books its discount together with the cancellation, which a 2.0 leader accepts',
+    createOrder('cancelled', processing),
+    createSnapshot({ total: 2000, discount: 500 }),
+    update(
+      { ...charged, amount: 20, ...lateRefund, refundRequest: { total: 20 } },
+      cancelLate({ title: 'Discount', price: -5 }),
+    ),
   ],
   [
     'needs no refund and no alert if the canceled order was free',
     createOrder('cancelled', unpaid),
-    createSnapshot({ total: 0 }, { lines: [] }),
-    update({ ...charged, amount: 0 }),
+    createSnapshot({ total: 0, discount: 2500 }, { lines: [] }),
+    update({ ...charged, amount: 0 }, cancelLate({ title: 'Discount', price: -25 })),
   ],
   [
     'keeps what each line cost if it comes too late',
     createOrder('cancelled', unpaid),
     createSnapshot({}, { lines: [{ ...mugs, total: 1667 }] }),
-    update({ ...charged, lineTotals: [16.67], ...lateRefund }),
+    update({ ...charged, lineTotals: [16.67], ...lateRefund }, cancelLate()),
   ],
   [
     'is reported if staff marked the order as paid',

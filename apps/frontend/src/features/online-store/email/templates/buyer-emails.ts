@@ -84,7 +84,7 @@ const bodies: Record<EmailKind, (context: Context) => Block[]> = {
   ],
   withdrawal: context => [
     ...listWithdrawnItems(context),
-    { type: 'paragraph', text: context.wording.withdrawalNextSteps },
+    ...describeNextSteps(context),
     ...linkToOrder(context),
     ...summarizeOrder(context),
   ],
@@ -160,6 +160,11 @@ function listWithdrawnItems({ order: { payment }, record, language, timeZone, wo
     const time = new Date(at).toLocaleString(language, { dateStyle: 'long', timeStyle: 'long', timeZone })
     return { type: 'section', title: wording.withdrawnOn(time), text: isPartial ? (items ?? '') : wording.wholeOrder }
   })
+}
+
+/** A withdrawal is confirmed even if the order is already refunded or its debit has failed, but no refund follows. */
+function describeNextSteps({ order, wording }: Context): Block[] {
+  return hasOpenWithdrawal(order) ? [{ type: 'paragraph', text: wording.withdrawalNextSteps }] : []
 }
 
 function describePurchase(context: Context): Block[] {

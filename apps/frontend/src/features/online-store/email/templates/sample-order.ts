@@ -30,7 +30,7 @@ export function createSampleOrder(
       status: 'paid',
       isTest: false,
       currency,
-      refunded: price,
+      ...(kind === 'withdrawal' ? { withdrawnAt: new Date(now).toISOString() } : { refunded: price }),
       delivery: { title: method?.title ?? '', isPickup },
     },
   }
