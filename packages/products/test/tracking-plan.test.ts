@@ -2,7 +2,7 @@ import type { OrderWithBuyer } from '@bazaar/contract'
 import t from 'tap'
 import { assertShape } from '../../../test/support/assert-shape.ts'
 import { parseTrackingFile } from '../src/shipping/tracking-file.ts'
-import { planTracking } from '../src/shipping/tracking-plan.ts'
+import { findTrackedOrders, planTracking } from '../src/shipping/tracking-plan.ts'
 
 const lines = [{ name: 'Tux', quantity: 3, price: 10.5, returned: 1 }]
 const createOrder = (number: number, fields: object = {}) =>
@@ -54,4 +54,19 @@ t.test('two orders share a tracking number only if they go to the same person an
 
   const withoutAddress = { buyer: { ...buyer, address: null } }
   t.strictSame(await ship(withoutAddress, withoutAddress), [1])
+})
+
+t.test("a number that is on an order outside the file goes only to that order's recipient", async t => {
+  const buyer = { name: 'Kim Lee', address: { line1: 'Gleisweg 9' } }
+  const shipped = createOrder(7, { buyer, packed: true, tracking: { carrier: '', number: 'A30' } })
+  const rows = Array.from({ length: 30 }, (_, index) => `${index + 11},A${index + 1}`)
+  const file = await parseTrackingFile(Buffer.from(`Order,Tracking\n${rows.join('\n')}`))
+
+  const list = t.captureFn(async (numbers: string) => (numbers.split(',').includes('A30') ? [shipped] : []))
+  const tracked = await findTrackedOrders(file, list)
+  const listSkipped = (fields: object) => planTracking(file, number => createOrder(number, fields), tracked).skipped
+
+  t.equal(list.calls.length, 2)
+  assertShape(t, listSkipped({}), [{ row: 31, message: 'This tracking number is already on order #7.' }])
+  t.strictSame(listSkipped({ buyer }), [])
 })

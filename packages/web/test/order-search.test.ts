@@ -1,6 +1,7 @@
 import './fixtures/browser-globals.ts'
 import type { OrderWithBuyer } from '@bazaar/contract'
 import t from 'tap'
+import { customerOrders, customerSearches } from '../../../test/support/store/customer-searches.ts'
 import { parcelBuyers, parcelSearches } from '../../../test/support/store/parcel-searches.ts'
 import { createQueryMatcher, fetchOrderPage, newestCursor } from '../src/admin/orders/model/order-query.ts'
 import { parseOrderSearch } from '../src/admin/orders/model/order-search.ts'
@@ -20,14 +21,14 @@ t.test('the instant filter finds the same streets and phone numbers as the serve
   }
 })
 
-t.test('loaded orders are also found by a plural, a padded barcode or part of a number', async t => {
-  const lines = ['MUG', '036000291452'].map(name => ({ name, quantity: 1 }))
-  const order = { ...orders[0], lines, reference: 'WEB8812', tracking: { number: '0034043416' } } as OrderWithBuyer
+t.test('the instant filter finds the same email addresses and products as the server', async t => {
+  const loaded = customerOrders.map(({ product, ...order }, index) => {
+    return { ...details, ...order, number: index + 1, lines: [{ name: product, quantity: 1 }] } as OrderWithBuyer
+  })
 
-  for (const search of ['mugs', 'anna mugs', '0036000291452', '3416', '8812', 'web-8812']) {
-    t.ok(parseOrderSearch(search).matches(order), search)
+  for (const [search, numbers] of Object.entries(customerSearches)) {
+    t.strictSame(toNumbers(loaded.filter(parseOrderSearch(search).matches)), numbers, search)
   }
-  t.notOk(parseOrderSearch('ben mugs').matches(order))
 })
 
 t.test('a street that reads like a date is fetched whatever the order’s date', async t => {

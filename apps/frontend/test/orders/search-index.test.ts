@@ -2,6 +2,7 @@ import { type BuyerEntry, type LogEntry, maxNumbersPerQuery, systemClock } from 
 import { parseSearch } from '@bazaar/contract/rules/order-search'
 import { toSearchText } from '@bazaar/contract/rules/search-text'
 import t from 'tap'
+import { customerOrders, customerSearches } from '../../../../test/support/store/customer-searches.ts'
 import { parcelBuyers, parcelSearches } from '../../../../test/support/store/parcel-searches.ts'
 import { correctBuyer, eraseBuyer } from '../../src/orders/buyers/buyer-entry.ts'
 import { OrderSearch } from '../../src/orders/buyers/order-search.ts'
@@ -32,7 +33,8 @@ t.test('case, accents and letters without an accented form are ignored both ways
     ['ΟΔΥΣΣΕΑΣ', 'οδυσσέας'],
   ] as const
 
-  const finds = (text: string, search: string) => parseSearch(search).every(({ isIn }) => isIn(toSearchText([text])))
+  const finds = (text: string, search: string) =>
+    parseSearch(search).every(({ isInNote }) => isInNote(toSearchText([text])))
   for (const [a, b] of pairs) t.ok(finds(a, b) && finds(b, a), `${a} and ${b}`)
   t.notOk(finds('Anna', 'a.*a'), 'a search is no pattern')
 })
@@ -119,6 +121,25 @@ t.test('a returned parcel is found by its street or phone number', async t => {
   const change = { address: { line1: 'Lindenweg 4' } }
   index.setBuyers(0, 3, entries.set(2, correctBuyer(entries.get(2) as BuyerEntry, change, { at: '', by: null })))
   t.strictSame([find('marx'), find('lindenweg')], [[], [2]], 'a corrected address is found only by its new street')
+})
+
+t.test('a whole email address finds only its own orders, and a plural finds its product', async t => {
+  const index = new SearchIndex()
+  for (const [position, { product, ...fields }] of customerOrders.entries())
+    index.apply(order(position + 1, product, fields))
+  index.setBuyers(0, 1, new Map(customerOrders.map((entry, position) => [position + 1, entry as BuyerEntry])))
+
+  for (const [search, numbers] of Object.entries(customerSearches))
+    t.strictSame(findAll(index, search), numbers, search)
+})
+
+t.test('a list of tracking numbers finds only the orders that have one of them now', async t => {
+  const index = new SearchIndex()
+  for (const [number, code] of ['1Z9', '1z 8', '1Z99', '1Z8'].entries())
+    index.apply(order(number + 1, 'LP', { tracking: { code } }))
+  index.apply(order(4, 'LP', { reference: '1Z9' }))
+
+  t.strictSame([...index.scan([], 0, 1, new Set(['1Z9', '1Z8']))].flat(), [1, 2])
 })
 
 t.test('the index keeps only the newest orders, and finds older ones by number', async t => {

@@ -2,6 +2,7 @@ import { createReadStream } from 'node:fs'
 import type { BazaarClient } from '@bazaar/client'
 import { BazaarError, type OrderWithBuyer } from '@bazaar/contract'
 import {
+  findTrackedOrders,
   maxTrackingFileBytes,
   parseTrackingFile,
   planTracking,
@@ -32,7 +33,12 @@ export async function importTracking(client: BazaarClient, file: TrackingFile, i
   // The shop finds a rebuilt order by its original number.
   const orders = new Map<number, OrderWithBuyer | null>()
   for (const { order } of file.rows) orders.set(order, await client.findOrder(order))
-  const { shipments, skipped } = planTracking(file, number => orders.get(number) ?? undefined)
+  const tracked = await findTrackedOrders(file, async tracking => {
+    const found: OrderWithBuyer[] = []
+    for await (const order of client.listOrders({ tracking })) found.push(order)
+    return found
+  })
+  const { shipments, skipped } = planTracking(file, number => orders.get(number) ?? undefined, tracked)
 
   const outcomes = skipped.map(({ row, message, isImported }): RowOutcome => {
     if (isImported) return { row, status: 'unchanged', message: 'the order already has this tracking number' }

@@ -1,7 +1,7 @@
 import Type, { type Static } from 'typebox'
 import { Count, member, nullable, optional } from '../util/schema.ts'
 import { OrderWithBuyer } from './buyer.ts'
-import { maxOrdersPerLookup, maxOrdersPerPage, maxSearchLength } from './limits.ts'
+import { maxOrdersPerLookup, maxOrdersPerPage, maxSearchLength, maxTrackingNumbersPerLookup } from './limits.ts'
 import { OrderDetails } from './order.ts'
 import { exampleOrderEvent, exampleReservedOrder } from './order-examples.ts'
 import { OrderFilters } from './order-filters.ts'
@@ -27,7 +27,14 @@ export const OrdersQuery = Type.Object(
       Type.String({
         maxLength: maxSearchLength,
         description:
-          "Only orders that match all of these words, newest first. Searches the customer's name, email, phone, street, city and postal code, the note, the order number, reference, customer and tracking number, and the products' SKUs and titles. Ignores case and accents. `#1054` is an order number. House numbers need their street.",
+          "Only orders that match all of these words, newest first. Searches the customer's name, email, phone, street, city and postal code, the note, the order number, reference, customer and tracking number, and the products' SKUs and titles. Ignores case and accents. `#1054` is an order number. House numbers need their street. A whole email address finds only that address.",
+      }),
+    ),
+    tracking: Type.Optional(
+      Type.String({
+        pattern: `^[^,]+(,[^,]+){0,${maxTrackingNumbersPerLookup - 1}}$`,
+        expected: `at most ${maxTrackingNumbersPerLookup} tracking numbers, separated by commas`,
+        description: `Only orders with one of these tracking numbers: up to ${maxTrackingNumbersPerLookup}, separated by commas. Covers the same orders as \`search\`.`,
       }),
     ),
     ...OrderFilters.properties,

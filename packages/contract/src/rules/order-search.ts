@@ -2,10 +2,16 @@
 
 import type { OrderWithBuyer } from '../api/buyer.ts'
 import { storeKeyPrefix } from './order-status.ts'
-import { createWordMatcher, getSpellings, splitSearch, toSearchText } from './search-text.ts'
+import { createProductMatcher, createWordMatcher, getSpellings, splitSearch, toSearchText } from './search-text.ts'
 
 /** A shorter number must be a whole word. Otherwise, every order number would be found in some tracking number. */
 const minPartialNumberDigits = 7
+
+/** A whole email address, also in the angle brackets that mail programs copy with it. */
+const emailPattern = /^<?([^@<>]+@[^@<>]+\.[^@<>.]{2,})>?$/
+
+/** A UPC, an EAN, or a GTIN-14. A scanner may add up to two leading zeros, which turn one into the next. */
+const barcodePattern = /^0{0,2}(\d{12,14})$/
 
 const countryCodeLengths = [1, 2, 3]
 
@@ -25,6 +31,7 @@ const streetPartPattern = new RegExp(`${Object.keys(abbreviablePatterns).join('|
 
 /** A buyer, prepared for searching. */
 export interface BuyerText {
+  /** The first line is the email address, with its accents. */
   readonly text: string
   /** Both address lines, with spaces in place of punctuation. */
   readonly street: string
@@ -36,8 +43,11 @@ export interface BuyerText {
 export interface SearchWord {
   /** The order that the word could name by its number. */
   readonly orderNumber: number | null
-  /** Takes the result of `toSearchText`. */
-  readonly isIn: (text: string) => boolean
+  /** Takes the result of `describeReferences`. */
+  readonly isInReferences: (text: string) => boolean
+  /** These two take a result of `toSearchText`. */
+  readonly isInNote: (text: string) => boolean
+  readonly isInProduct: (text: string) => boolean
   readonly isInBuyer: (buyer: BuyerText) => boolean
 }
 
@@ -48,8 +58,11 @@ interface BuyerDetails extends Pick<OrderWithBuyer, 'payerName' | 'note'> {
 export function describeBuyer({ buyer = {}, payerName, note }: BuyerDetails): BuyerText {
   const { name, email, phone, address } = buyer
 
+  // Most email addresses have only one spelling, which the set keeps from taking up memory twice.
+  const emails = new Set([normalizeEmail(email ?? ''), toSearchText([email])])
+
   return {
-    text: toSearchText([name, payerName, email, address?.city, address?.postal_code, note]),
+    text: [...emails, toSearchText([name, payerName, address?.city, address?.postal_code, note])].join('\n'),
     // Unlike `replace`, `join` gives a flat string, which takes less memory.
     street: (toSearchText([address?.line1, address?.line2]).match(/[\p{L}\d]+/gu) ?? []).join(' '),
     phone: (phone?.match(/\d+/g) ?? []).join(''),
@@ -67,7 +80,10 @@ export function parseSearch(search: string): SearchWord[] {
   const phoneNumbers = listPhoneNumbers(search)
 
   return words.map(word => {
-    const { orderNumber, isIn } = parseWord(word)
+    const email = emailPattern.exec(word)?.[1]
+    if (email !== undefined) return parseEmail(email)
+
+    const { orderNumber, isIn, isInProduct = isIn } = parseWord(word)
     const phones = phoneNumbers.filter(parts => parts.includes(word)).map(parts => parts.join(''))
     const isInPhone = createPhoneMatcher(phones)
     const isInStreet = createStreetMatcher(word)
@@ -76,19 +92,42 @@ export function parseSearch(search: string): SearchWord[] {
     const isInBuyer = ({ text, street, phone }: BuyerText) =>
       isIn(text) || isInPhone(phone) || (streetNames.some(isNameIn => isNameIn(street)) && isInStreet(street))
 
-    return { orderNumber, isIn, isInBuyer }
+    return { orderNumber, isInReferences: isIn, isInNote: isIn, isInProduct, isInBuyer }
   })
 }
 
-function parseWord(word: string): Pick<SearchWord, 'orderNumber' | 'isIn'> {
+/**
+ * Sellers export what this search finds to give a customer their data. So it doesn't find a longer address, another
+ * spelling, or a note that mentions the address. An integration may use the address as its customer number.
+ */
+function parseEmail(email: string): SearchWord {
+  const address = normalizeEmail(email)
+  const firstLine = `${address}\n`
+
+  return {
+    orderNumber: null,
+    isInReferences: text => text.includes(address) && text.split('\n').includes(address),
+    isInNote: () => false,
+    isInProduct: () => false,
+    isInBuyer: ({ text }) => text.startsWith(firstLine),
+  }
+}
+
+const normalizeEmail = (email: string): string => email.trim().toLowerCase().normalize('NFC')
+
+type TextMatcher = (text: string) => boolean
+
+function parseWord(word: string): { orderNumber: number | null; isIn: TextMatcher; isInProduct?: TextMatcher } {
   if (/^#\d+$/.test(word)) return { orderNumber: Number(word.slice(1)), isIn: () => false }
 
   if (/^\d+$/.test(word)) {
     const pattern = new RegExp(word.length < minPartialNumberDigits ? `\\b${word}\\b` : word)
-    return { orderNumber: Number(word), isIn: text => pattern.test(text) }
+    const barcode = barcodePattern.exec(word)?.[1]
+    const isIn: TextMatcher = text => pattern.test(text)
+    return { orderNumber: Number(word), isIn, isInProduct: barcode === undefined ? isIn : createWordMatcher(barcode) }
   }
 
-  return { orderNumber: null, isIn: createWordMatcher(word) }
+  return { orderNumber: null, isIn: createWordMatcher(word), isInProduct: createProductMatcher(word) }
 }
 
 /** Numbers must be whole. A match may span words if it starts with one, so `anna` doesn't find Van Nassau Street. */

@@ -1,4 +1,5 @@
 import type { OrderWithBuyer } from '@bazaar/contract'
+import { maxTrackingNumbersPerLookup } from '@bazaar/contract/api/limits'
 import { normalizeTrackingNumber, type Tracking } from '@bazaar/contract/rules/shipping'
 import { phrase } from '../model/phrase.ts'
 import { describeObstacle, isForPickup } from './obstacles.ts'
@@ -11,10 +12,28 @@ export interface TrackingPlan {
   readonly skipped: readonly (TrackingProblem & { isImported?: boolean })[]
 }
 
-/** Decides what each row does. `findOrder` must also find a rebuilt order by its original number. */
+/** Finds the orders that already have one of the file's tracking numbers. `list` calls `GET /orders?tracking=`. */
+export async function findTrackedOrders(
+  { rows }: TrackingFile,
+  list: (tracking: string) => Promise<OrderWithBuyer[]>,
+): Promise<OrderWithBuyer[]> {
+  const numbers = [...new Set(rows.map(({ number }) => number))]
+  const orders: OrderWithBuyer[] = []
+  for (let start = 0; start < numbers.length; start += maxTrackingNumbersPerLookup) {
+    orders.push(...(await list(numbers.slice(start, start + maxTrackingNumbersPerLookup).join())))
+  }
+
+  return orders
+}
+
+/**
+ * Decides what each row does. `findOrder` must also find a rebuilt order by its original number, and `trackedOrders`
+ * must include the result of `findTrackedOrders`.
+ */
 export function planTracking(
   { rows, problems }: TrackingFile,
   findOrder: (number: number) => OrderWithBuyer | undefined,
+  trackedOrders: readonly OrderWithBuyer[] = [],
 ): TrackingPlan {
   const isImported = ({ order, number }: TrackingRow): boolean =>
     normalizeTrackingNumber(findOrder(order)?.tracking?.number ?? '') === number
@@ -24,6 +43,9 @@ export function planTracking(
   const rowsByOrder = new Map<number, number>()
   // Imported rows keep their numbers, or a second import would give a repeated number to the next order.
   const rowsByTrackingNumber = new Map(rows.filter(isImported).map(row => [row.number, row]))
+  const ordersByTrackingNumber = Map.groupBy(trackedOrders, ({ tracking }) =>
+    normalizeTrackingNumber(tracking?.number ?? ''),
+  )
 
   const findProblem = (order: OrderWithBuyer, trackingNumber: string): string | null => {
     const isShippedWithoutTracking = order.state === 'placed' && order.packed === true && !order.tracking
@@ -36,8 +58,12 @@ export function planTracking(
     if (orderRow !== undefined) return phrase('This order is already in row {row}.', { row: orderRow })
 
     const other = rowsByTrackingNumber.get(trackingNumber)
-    if (other === undefined || hasSameRecipient(order, findOrder(other.order))) return null
-    return phrase('This tracking number is already in row {row}.', { row: other.row })
+    if (other !== undefined && !hasSameRecipient(order, findOrder(other.order))) {
+      return phrase('This tracking number is already in row {row}.', { row: other.row })
+    }
+
+    const owner = ordersByTrackingNumber.get(trackingNumber)?.find(tracked => !hasSameRecipient(order, tracked))
+    return owner ? phrase('This tracking number is already on order #{number}.', { number: owner.number }) : null
   }
 
   for (const current of rows) {

@@ -7,6 +7,7 @@ import {
 } from '@bazaar/contract'
 import { type BuyerText, describeBuyer, describeReferences, type SearchWord } from '@bazaar/contract/rules/order-search'
 import { toSearchText } from '@bazaar/contract/rules/search-text'
+import { normalizeTrackingNumber } from '@bazaar/contract/rules/shipping'
 
 /** How many of the newest orders can be found by text. They take up to 110 MiB. Older ones are found by number. */
 export const maxSearchableOrders = 250_000
@@ -28,6 +29,7 @@ interface IndexedOrder {
   readonly text: string
   /** `data.note`, where old orders have their staff notes. */
   readonly note: string
+  readonly trackingNumber?: string | undefined
 }
 
 /** The orders of one page of buyers. The arrays are indexed by the order's position in the page. */
@@ -77,16 +79,24 @@ export class SearchIndex {
 
   /**
    * Yields the numbers beyond `cursor` of the orders that match all words. They rise if `step` is 1, and otherwise
-   * fall. Each yield compares one block as it is at that time, and may find nothing.
+   * fall. Each yield compares one block as it is at that time, and may find nothing. With `trackingNumbers`, which must
+   * be normalized, an order also needs one of those.
    */
-  *scan(words: readonly SearchWord[], cursor: number, step: 1 | -1): Generator<number[], void> {
+  *scan(
+    words: readonly SearchWord[],
+    cursor: number,
+    step: 1 | -1,
+    trackingNumbers?: ReadonlySet<string>,
+  ): Generator<number[], void> {
     const matchers = words.map(word => createMatcher(word, this.#productsById))
+    if (trackingNumbers) matchers.push((_, { trackingNumber = '' }) => trackingNumbers.has(trackingNumber))
+
     const isBeyondCursor = (number: number) => step * (number - cursor) > 0
     const pageNumbers = [...this.#blocks.keys()]
       .filter(pageNumber => step * (pageNumber - getPageNumber(cursor)) >= 0)
       .sort((a, b) => step * (a - b))
 
-    const loneNumber = words.length === 1 ? words[0]?.orderNumber : null
+    const loneNumber = matchers.length === 1 ? words[0]?.orderNumber : null
     const tooOld = loneNumber && this.#isTooOld(getPageNumber(loneNumber)) ? [loneNumber] : []
 
     if (step === 1) yield tooOld.filter(isBeyondCursor)
@@ -127,7 +137,8 @@ export class SearchIndex {
 
     const text = describeReferences(reference, customer, tracking?.code)
     const hasEarlierData = data === undefined && dataAt !== undefined
-    return { products, text, note: hasEarlierData ? (earlier?.note ?? '') : toSearchText([data?.note]) }
+    const note = hasEarlierData ? (earlier?.note ?? '') : toSearchText([data?.note])
+    return { products, text, note, trackingNumber: tracking && normalizeTrackingNumber(tracking.code) }
   }
 
   #setOrder(number: number, order: IndexedOrder, original?: number): void {
@@ -182,14 +193,16 @@ export class SearchIndex {
   }
 }
 
-function createMatcher({ orderNumber, isIn, isInBuyer }: SearchWord, products: readonly IndexedProduct[]): Matcher {
+function createMatcher(word: SearchWord, products: readonly IndexedProduct[]): Matcher {
+  const { orderNumber, isInReferences, isInNote, isInBuyer } = word
+
   // Each word of each running search holds one of these. A `Set` of all products would take far more memory.
   const isInProduct = new Uint8Array(products.length)
-  for (const { id, text } of products) isInProduct[id] = isIn(text) ? 1 : 0
+  for (const { id, text } of products) isInProduct[id] = word.isInProduct(text) ? 1 : 0
   const isInAnyProduct = isInProduct.includes(1)
 
   return (number, order, buyerText) => {
-    if (number === orderNumber || isIn(order.text) || isIn(order.note)) return true
+    if (number === orderNumber || isInReferences(order.text) || isInNote(order.note)) return true
     if (buyerText !== undefined && isInBuyer(buyerText)) return true
     return isInAnyProduct && order.products.some(({ id }) => isInProduct[id] === 1)
   }

@@ -50,7 +50,7 @@ export function OrderActions({ order, replacements, controls }: ActionsProps) {
         {can.unship &&
           button(
             isPickup(order) ? t('Mark as not ready') : t('Mark as not shipped'),
-            update({ packed: false }),
+            order.tracking ? open('unship') : update({ packed: false }),
             'link',
           )}
         {can.return && button(isUnshipped(order) ? t('Remove items') : t('Return items'), open('return'), 'link')}

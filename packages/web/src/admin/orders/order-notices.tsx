@@ -152,6 +152,7 @@ function describeOpenDispute({ order, variant }: ProblemProps): ProblemNotice {
     reason,
     isUnshipped(order) && order.state === 'placed' && t('You can’t ship the order until the dispute is closed.'),
     offersRefund && t('You can refund it only if this is an inquiry, such as a Klarna return request.'),
+    offersRefund && t('Only a refund of the whole disputed amount ends an inquiry.'),
   ]
 
   return {

@@ -20,7 +20,7 @@ import { ReplacementLinks, useReplacements } from './components/replacement-link
 import { TimelineSection, useHistory, useOrderEmails } from './components/timeline-section.tsx'
 import { CustomerSection } from './customer-section.tsx'
 import { CustomerDialog, EraseDialog } from './dialogs/customer-dialogs.tsx'
-import { CancelDialog, ReservationDialog, TrackingDialog } from './dialogs/fulfillment-dialogs.tsx'
+import { CancelDialog, ReservationDialog, TrackingDialog, UnshipDialog } from './dialogs/fulfillment-dialogs.tsx'
 import { LinksDialog } from './dialogs/links-dialog.tsx'
 import { OrderMessageDialog } from './dialogs/message-composer.tsx'
 import { PaidDialog } from './dialogs/paid-dialog.tsx'
@@ -41,6 +41,7 @@ const dialogs: Record<DialogName, ComponentType<{ state: DialogState }>> = {
   paid: PaidDialog,
   reserve: ReservationDialog,
   tracking: TrackingDialog,
+  unship: UnshipDialog,
   address: CustomerDialog,
   resend: ({ state }) => <CustomerDialog state={state} resends />,
   message: OrderMessageDialog,

@@ -57,11 +57,18 @@ export function OrdersView() {
         )}
         <ButtonLink href={buildHref('buyers')} label={t('Buyers of a product')} />
         <Button
+          aria-describedby="export-hint"
           disabled={exporting.isBusy}
           onClick={() => exporting.run(() => exportOrders(orderQuery.peek()))}
           label={exporting.isBusy ? t('Exporting…') : t('Export')}
         />
       </PageHeader>
+      <small id="export-hint">
+        {t(
+          '<b>Export</b> lists orders by the day they were created. For a month’s money, use the <a>sales export</a>.',
+          { a: text => <a href={buildHref('sales')}>{text}</a> },
+        )}
+      </small>
       <OrderTabs />
       <OrderFilters />
       <ErrorAlert error={orderListError.value ?? exporting.error} />

@@ -8,6 +8,7 @@ import {
 import { hasSameRecipient } from '@bazaar/products'
 import { t } from '../../shared/i18n.ts'
 import { persistedSignal, safeLocalStorage, setMapEntry } from '../../shared/storage.ts'
+import { cachedOrders } from '../orders/model/order-cache.ts'
 import { shippableOrders } from './ship-orders.ts'
 
 /** By order number. Each tracking number is kept as it was typed. */
@@ -43,7 +44,9 @@ export function acceptScannedLabel(orderNumber: number, code: string): string | 
 
   const orders = shippableOrders.peek()
   const scannedOrder = orders.find(order => order.number === orderNumber)
-  const otherOrder = orders.find(order => order !== scannedOrder && getTracking(order.number)?.number === number)
+  const otherOrder =
+    orders.find(order => order !== scannedOrder && getTracking(order.number)?.number === number) ??
+    [...cachedOrders.peek().values()].find(order => order.tracking?.number === number)
   if (otherOrder !== undefined && !hasSameRecipient(otherOrder, scannedOrder)) {
     return t('That label belongs to order #{number}.', { number: String(otherOrder.number) })
   }

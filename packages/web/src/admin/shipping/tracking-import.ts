@@ -2,8 +2,14 @@
 
 import type { OrderWithBuyer } from '@bazaar/contract'
 import { chooseOrder, getOriginalNumber } from '@bazaar/contract/log/original-numbers'
-import { maxTrackingFileBytes, parseTrackingFile, planTracking, type TrackingFile } from '@bazaar/products'
-import { apiGet } from '../../shared/api.ts'
+import {
+  findTrackedOrders,
+  maxTrackingFileBytes,
+  parseTrackingFile,
+  planTracking,
+  type TrackingFile,
+} from '@bazaar/products'
+import { apiGet, apiGetAll } from '../../shared/api.ts'
 import { cachedOrders, loadOrdersToShip } from '../orders/model/order-cache.ts'
 import type { Shipment } from './shipments.ts'
 
@@ -12,7 +18,7 @@ const lookupPageSize = 200
 
 export interface TrackingUpload extends TrackingFile {
   readonly name: string
-  /** The orders that the file names but the cache doesn't hold, because nobody has to act on them. */
+  /** The orders that the file names or that have one of its numbers. The cache has only those that need work. */
   readonly otherOrders: ReadonlyMap<number, OrderWithBuyer>
 }
 
@@ -27,7 +33,13 @@ export async function readTrackingUpload(file: File): Promise<TrackingUpload> {
   await loadOrdersToShip()
 
   const uncachedNumbers = parsed.rows.map(({ order }) => order).filter(number => !cachedOrders.peek().has(number))
-  return { ...parsed, name: file.name, otherOrders: await fetchOrders(uncachedNumbers) }
+  const otherOrders = await fetchOrders(uncachedNumbers)
+  const tracked = await findTrackedOrders(parsed, numbers =>
+    apiGetAll(`/orders?tracking=${encodeURIComponent(numbers)}`),
+  )
+  for (const order of tracked) otherOrders.set(order.number, order)
+
+  return { ...parsed, name: file.name, otherOrders }
 }
 
 async function fetchOrders(numbers: readonly number[]): Promise<Map<number, OrderWithBuyer>> {
@@ -50,5 +62,5 @@ async function fetchOrders(numbers: readonly number[]): Promise<Map<number, Orde
 export function planTrackingImport(upload: TrackingUpload): TrackingImportPlan {
   const orders = new Map([...upload.otherOrders, ...cachedOrders.value])
   const rebuiltOrders = [...orders.values()].filter(order => getOriginalNumber(order) !== undefined)
-  return planTracking(upload, number => chooseOrder(number, orders.get(number), rebuiltOrders))
+  return planTracking(upload, number => chooseOrder(number, orders.get(number), rebuiltOrders), [...orders.values()])
 }

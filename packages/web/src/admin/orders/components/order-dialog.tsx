@@ -23,6 +23,7 @@ export type DialogName =
   | 'paid'
   | 'reserve'
   | 'tracking'
+  | 'unship'
   | 'address'
   | 'resend'
   | 'message'

@@ -1,6 +1,6 @@
 import type { Address, Buyer, BuyerChange, OrderWithBuyer } from '@bazaar/contract'
 import { maxOrdersPerPage } from '@bazaar/contract/api/limits'
-import { hasItemsToShip, isPickup } from '@bazaar/contract/rules/order-status'
+import { hasItemsToShip, isAwaitingPickup, isPickup } from '@bazaar/contract/rules/order-status'
 import { useEffect, useState } from 'preact/hooks'
 import { requestWithRetry } from '../../../shared/api.ts'
 import { t } from '../../../shared/i18n.ts'
@@ -148,6 +148,11 @@ export function EraseDialog({ state }: { state: DialogState }) {
       title={t('Erase personal data?')}
       action={{ label: t('Erase data'), isDangerous: true, run: erase }}
     >
+      {isAwaitingPickup(order) && (
+        <Notice title={t('This order hasn’t been picked up yet')}>
+          {t('After erasing, you can’t check the customer’s name or remind them to pick it up.')}
+        </Notice>
+      )}
       {listProblems(order).length > 0 && (
         <Notice title={t('This order still needs your attention')}>
           {t('After erasing, you can’t contact the customer from here.')}

@@ -84,6 +84,25 @@ export function TrackingDialog({ state }: { state: DialogState }) {
   )
 }
 
+/** Only a shipped order can have a tracking number, so this asks before the number is lost. */
+export function UnshipDialog({ state }: { state: DialogState }) {
+  const { order } = state
+  const { number, tracking } = order
+  const action = { label: t('Mark as not shipped'), run: () => updateOrderIfUnchanged(order, { packed: false }) }
+
+  return (
+    <OrderDialog state={state} title={t('Mark order #{number} as not shipped?', { number })} action={action}>
+      {tracking && (
+        <p class="user-text">
+          {t('This removes its tracking number, <b>{tracking}</b>.', {
+            tracking: `${tracking.carrier} ${tracking.number}`.trim(),
+          })}
+        </p>
+      )}
+    </OrderDialog>
+  )
+}
+
 const daySeconds = 86_400
 const reservationChoices = [900, 3600, ...[1, 3, 7, 14, 30].map(days => days * daySeconds)]
 

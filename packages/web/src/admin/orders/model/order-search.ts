@@ -6,7 +6,6 @@ import { dayMs } from '../../../shared/clock.ts'
 import { language, t } from '../../../shared/i18n.ts'
 import { toShopDate } from '../../state/format.ts'
 import { today } from '../../state/time-zone.ts'
-import { createSearchMatcher } from '../../ui/search-matcher.ts'
 import { getLineTitle, isKnownAs } from './order-helpers.ts'
 
 /** An order number with a prefix, such as "#17" or "order 17". It searches for that order and nothing else. */
@@ -28,10 +27,10 @@ interface OrderSearch {
 }
 
 interface OrderText {
-  readonly text: string
+  readonly references: string
+  readonly note: string
+  readonly products: string
   readonly buyer: BuyerText
-  /** Here, plurals, padded barcodes and parts of numbers match too. So it has no street or phone number. */
-  readonly looseText: string
 }
 
 /** Parses the text in the search field, such as "#17", "Lena", "yesterday", or "red mug". */
@@ -78,13 +77,19 @@ function parseKeywords(keywords: string): Pick<OrderSearch, 'number' | 'filters'
 
 function createKeywordMatcher(keywords: string): (order: OrderWithBuyer) => boolean {
   const words = parseSearch(keywords)
-  const matchesLoosely = createSearchMatcher(keywords)
 
   return order => {
-    const { text, buyer, looseText } = describeOrder(order)
-    if (order.key === keywords || matchesLoosely(looseText)) return true
+    if (order.key === keywords) return true
 
-    return words.every(word => isKnownAs(order, word.orderNumber) || word.isIn(text) || word.isInBuyer(buyer))
+    const { references, note, products, buyer } = describeOrder(order)
+    return words.every(
+      word =>
+        isKnownAs(order, word.orderNumber) ||
+        word.isInReferences(references) ||
+        word.isInNote(note) ||
+        word.isInProduct(products) ||
+        word.isInBuyer(buyer),
+    )
   }
 }
 
@@ -110,12 +115,14 @@ function describeOrder(order: OrderWithBuyer): OrderText {
   const cached = orderTexts.get(order)
   if (cached !== undefined) return cached
 
-  const { buyer, payerName, lines, reference, customer, tracking, data } = order
-  const products = lines.flatMap(line => [getLineTitle(line), line.name])
-  const texts = [describeReferences(reference, customer, tracking?.number), toSearchText([data?.note, ...products])]
-  const contact = [buyer?.name, payerName, buyer?.email, buyer?.address?.city]
-  const looseText = [...contact, reference, tracking?.number, ...products].join(' ')
-  const described = { text: texts.join('\n'), buyer: describeBuyer(order), looseText }
+  const { lines, reference, customer, tracking, data } = order
+  const products = lines.filter(({ quantity }) => quantity !== 0).flatMap(line => [getLineTitle(line), line.name])
+  const described = {
+    references: describeReferences(reference, customer, tracking?.number),
+    note: toSearchText([data?.note]),
+    products: toSearchText(products),
+    buyer: describeBuyer(order),
+  }
   orderTexts.set(order, described)
   return described
 }
