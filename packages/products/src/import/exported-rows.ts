@@ -70,7 +70,7 @@ export function readExportedRows(table: ProductTable, places: ColumnPlaces, shop
     const row = parsed === 'damaged' ? { ...source, rowError: source.rowError ?? damage } : source
 
     const isEdited = ([column, place]: [CheckedColumn, number]) =>
-      !matchesChecksum(column, row.cells[place] ?? '', checksums?.cells.get(column))
+      !matchesChecksum(column, row.cells[place] ?? '', checksums?.getCell(column))
     const edited = new Set([...places].filter(isEdited).map(([column]) => column))
 
     const sku = normalizeProductName(row.get('sku') || row.get('title'))

@@ -10,7 +10,7 @@ import { normalizeKeyword, toSingleLine } from '../model/cell-values.ts'
 import { phrase } from '../model/phrase.ts'
 import type { ShopListing, ShopProduct } from '../model/types.ts'
 import { type ImportNote, quoteValue } from '../model/validation.ts'
-import { type CheckedColumn, checksumsHeading, matchesChecksum } from '../table/checksums.ts'
+import { type CheckedColumn, checkedColumns, checksumsHeading, matchesChecksum } from '../table/checksums.ts'
 import type { ProductField } from '../table/export-formats.ts'
 import type { ProductRow, ProductTable } from '../table/table.ts'
 import {
@@ -89,7 +89,7 @@ class ExportMerger {
       if (current === undefined || edited.has(column)) continue
 
       const value = values[column.heading] ?? ''
-      if (!matchesChecksum(column, value, checksums?.cells.get(column)))
+      if (!matchesChecksum(column, value, checksums?.getCell(column)))
         this.notes.push([this.#describeKept(place), sku])
       if (column.isOfListing) cells[place] = ''
       else if (!numberFields.includes(column.field)) cells[place] = String(value)
@@ -211,7 +211,7 @@ const isEdited = ({ edited }: ExportedRow, field: ProductField): boolean =>
 
 /** Whether the export had the cells of the whole listing in this row. */
 const isFirstRow = ({ checksums }: ExportedRow): boolean =>
-  [...(checksums?.cells ?? [])].some(([{ isOfListing }, checksum]) => isOfListing && checksum !== '')
+  checkedColumns.some(column => column.isOfListing && checksums?.getCell(column))
 
 /** A fourth decimal keeps a number such as 1.125 from being read as 1125. */
 const formatCell = (value: string | number): string =>

@@ -48,7 +48,8 @@ export const checkedColumns: readonly CheckedColumn[] = [
 export interface RowChecksums {
   /** Of the product's `name`, which stays the same if staff give it another SKU. */
   product: string
-  cells: ReadonlyMap<CheckedColumn, string>
+  /** Returns '' if the cell was empty. */
+  getCell(column: CheckedColumn): string
 }
 
 /** An edit has the checksum of the exported value once in about 300 million times. */
@@ -73,7 +74,7 @@ export function parseChecksums(text: string, exportId: string | null): RowChecks
   if (total !== hashText(parts.join('.'))) return 'damaged'
   if (exportId === null || shop !== hashText(exportId)) return null
 
-  return { product, cells: new Map(checkedColumns.map((column, index) => [column, cells[index] ?? ''])) }
+  return { product, getCell: column => cells[checkedColumns.indexOf(column)] ?? '' }
 }
 
 /** Whether a cell still means what it did when it got this checksum. */
