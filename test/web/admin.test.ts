@@ -290,8 +290,10 @@ t.test('importing a spreadsheet opens the shop, and each product gets the import
   await page.getByRole('link', { name: 'Import', exact: true }).click()
   const prices = { name: 'prices.csv', mimeType: 'text/csv', buffer: Buffer.from('name,title,price\nKite,Kite,2.50\n') }
   await page.getByLabel('Choose a file').setInputFiles(prices)
-  await page.getByRole('button', { name: 'Import 1 product' }).click()
-  await page.getByRole('link', { name: 'Sell in person' }).click()
+  await page.getByText('Stay archived until you restore them: "Kite"').waitFor()
+
+  await requestAsOwner('PUT', '/products/Kite', { price: 2.5 })
+  await openSection(page, 'Register')
   await stockLabel(page, 'Kite').filter({ hasText: '3' }).waitFor()
 })
 

@@ -77,16 +77,12 @@ t.test("adding a new product by hand doesn't download the catalog", async t => {
   )
 })
 
-t.test('an import says that it restores an archived product, and keeps its stock', async t => {
+t.test('an import says that an archived product stays archived', async () => {
   await open('import')
   await page.getByLabel('Rows, starting with').fill('name,title,price,quantity\nVASE,Vase,30,40')
   await click('Review rows')
-  await page.getByText('The file has a different quantity for 1 SKU.').waitFor()
-  t.equal((await page.getByRole('rowheader').innerText()).trim(), 'Vase Restored')
-
-  await click('Import 1 product')
-  await waitForHeading('Import complete')
-  t.equal(await shop.getStock('VASE'), 3)
+  await waitForHeading('Nothing to import')
+  await page.getByText('Stay archived until you restore them: "Vase"').waitFor()
 })
 
 const archiveActions = {
