@@ -23,6 +23,8 @@ async function updateOrder(number: number, body: object): Promise<number> {
 }
 
 await shop.up('--time-zone', 'Europe/Berlin', '--orders', 'token')
+// A title makes a sample the owner's product, whose orders count as sales.
+for (const { name } of lines) await shop.request('PUT', `/products/${name}`, { title: `Plush ${name}` })
 await shop.request('PUT', '/products/Ticket', { price: 25, quantity: 10, perCustomer: 2 })
 await shop.request('PUT', '/products/Rare', { price: 0.1, quantity: 0 })
 

@@ -54,6 +54,7 @@ t.test("bench orders the owner's products only with --p", async t => {
   ownShop.environment.BAZAAR_TOKEN = ownShop.adminToken
   const run = (...options: string[]) => ownShop.run('bench', '--url', ownShop.url, '--iterations', '5', ...options)
   const trace = () => ownShop.runOrThrow('bench', '--url', ownShop.url, '--replacement')
+  const listOrders = (name: string) => ownShop.requestOrThrow('GET', `/orders?product=${name}`)
   const listSold = async () => (await ownShop.getSales()).data.map(({ name }) => name)
 
   for (const { name } of await ownShop.requestOrThrow('GET', '/products')) {
@@ -62,15 +63,16 @@ t.test("bench orders the owner's products only with --p", async t => {
   await ownShop.addProduct({ name: 'LP', quantity: 50 })
   t.hasStrict(await run(), { status: 0, stderr: '' })
   await trace()
-  t.strictSame(await listSold(), ['Kite'])
+  t.strictSame([(await listOrders('Kite')).length > 0, await listOrders('LP')], [true, []])
+  t.strictSame(await listSold(), [], 'orders of samples are no sales')
 
   await ownShop.requestOrThrow('DELETE', '/products/Kite')
   assertShape(t, await run(), { status: 0, stderr: /only lookups, because the shop has no sample products/ })
   await trace()
-  t.strictSame(await listSold(), ['Kite'])
+  t.strictSame(await listOrders('LP'), [])
 
   t.hasStrict(await run('--p', '1'), { status: 0, stderr: '' })
-  t.strictSame((await listSold()).sort(), ['Kite', 'LP'])
+  t.strictSame(await listSold(), ['LP'])
 })
 
 t.test("even the owner's token orders nothing from a shop with an online store", async t => {

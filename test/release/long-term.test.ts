@@ -190,6 +190,9 @@ t.test('the totals are exact after a year of upgrades, restores, clock errors, a
     async () => (await shop.request('GET', '/orders', undefined, authHeaders)).status === 200,
   )
 
+  // A title makes a sample the owner's product, whose orders count as sales.
+  for (const name of productNames) await shop.request('PUT', `/products/${name}`, { title: `Plush ${name}` })
+
   const clients = new Clients(shop.url, token)
   t.teardown(async () => {
     await clients.stop()
