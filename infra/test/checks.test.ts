@@ -20,17 +20,11 @@ const tempDir = createTempDirectory()
 
 const repository = join(tempDir, 'repository')
 const url = `file://${repository}`
-mkdirSync(join(repository, 'packages/client/src'), { recursive: true })
 execFileSync('git', ['init', '--quiet', repository])
 
 /** Commits a release that declares this log format, or none if it is null. */
 function commitWithFormat(format: number | null, version = '2.0.0'): string {
-  writeFileSync(join(repository, 'package.json'), JSON.stringify({ version }))
-  const line = format === null ? '' : `export const newestFormat = ${format}\n`
-  writeFileSync(
-    join(repository, 'packages/client/src/log-entry.ts'),
-    `/** Entries. */\n${line}export type Entry = {}\n`,
-  )
+  writeFileSync(join(repository, 'package.json'), JSON.stringify({ version, newestLogFormat: format ?? undefined }))
 
   const author = ['-c', 'user.name=Test', '-c', 'user.email=test@localhost', '-c', 'commit.gpgsign=false']
   const git = (...args: string[]) => execFileSync('git', ['-C', repository, ...author, ...args], { encoding: 'utf8' })
@@ -70,15 +64,15 @@ const instance: DeployedInstance = {
   ...{ httpUrl: null, url: null, commit: '', volume: null },
 }
 
-t.test('a commit from before 1.12 is rejected', async t => {
-  for (const version of ['1.0.0', '1.9.0', '1.11.0']) {
+t.test('a commit from before 2.0 is rejected', async t => {
+  for (const version of ['1.0.0', '1.9.0', '1.12.0']) {
     const commit = commitWithFormat(10, version)
     await t.rejects(checkCommit({ url, key: null }, commit), {
-      message: /^commit \w+ is from a release before 1\.12, /,
+      message: /^commit \w+ is from a release before 2\.0, /,
     })
   }
 
-  for (const version of ['1.12.0', '2.0.0', '10.1.0']) {
+  for (const version of ['2.0.0', '3.0.0', '10.1.0']) {
     const commit = commitWithFormat(10, version)
     t.equal(await checkCommit({ url, key: null }, commit), `${commit.slice(0, 12)} is in ${url}`)
   }
@@ -135,7 +129,7 @@ async function checkAgainstShop(t: Test, commit: string, running: string, ...rep
 }
 
 t.test("a commit that can't read the shop's order log is rejected", async t => {
-  const [current, next] = [commitWithFormat(10), commitWithFormat(11)]
+  const [current, next] = [commitWithFormat(null), commitWithFormat(11, '4.0.0')]
 
   const replicas = [{ role: 'leader', format: 11 }, { role: 'follower', format: 10 }, { role: 'down' }]
   await t.rejects(checkAgainstShop(t, current, next, ...replicas), {
@@ -149,16 +143,6 @@ t.test("a commit that can't read the shop's order log is rejected", async t => {
   })
   t.equal(await checkAgainstShop(t, next, current, down), '10, which the commit can read')
   t.match(await checkAgainstShop(t, current, 'f'.repeat(40), down), /^unknown, /)
-})
-
-t.test("a shop whose commit can't read log format 10 has to get 1.12 first", async t => {
-  const [v8, v9] = [commitWithFormat(9, '1.8.0'), commitWithFormat(10, '1.9.0')]
-  const [v12, current] = [commitWithFormat(10, '1.12.0'), commitWithFormat(10)]
-  const leader = { role: 'leader', format: 2 }
-
-  await t.rejects(checkAgainstShop(t, current, v8, leader), { message: /format 10, .*: deploy release 1\.12 first$/ })
-  t.equal(await checkAgainstShop(t, v12, v8, leader), '2, which the commit can read')
-  t.equal(await checkAgainstShop(t, current, v9, leader), '2, which the commit can read')
 })
 
 t.test("a shop in a database is warned if the owner's token is only on its volume", async t => {

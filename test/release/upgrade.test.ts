@@ -2,6 +2,7 @@ import { execFileSync, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
+import { bazaarVersion } from '@bazaar/contract'
 import t, { type Test } from 'tap'
 import { findFreePort } from '../../packages/lab/src/free-port.ts'
 import { assertShape } from '../support/assert-shape.ts'
@@ -71,28 +72,37 @@ class Clone {
   }
 }
 
-t.test('a shop on 1.11 is refused, and --close keeps its options', { skip: getSkipReason('d8795ded') }, async t => {
-  const clone = new Clone(t)
-  cloneRelease(clone, 'd8795ded')
-  const port = String(await findFreePort())
-  const url = parseShopUrl((await clone.run('up', '-d', '--port', port, '--replicas', '1')).stdout)
-  const lastOrderNumber = await buyOneUnit(url)
+for (const [description, isUpgraded, problem] of [
+  ['a shop on 1.12', false, /order-1 runs 1\.12\.0, and only a shop on 2\.0 or later .* upgrade --close/],
+  ['a shop on 2.0 that 1.12 started', true, /started on Node\.js 24\..* needs 26\.4 or later; run .* upgrade --close/],
+] as const) {
+  t.test(`${description} is refused, and --close keeps its options`, { skip: getSkipReason('8087cbaf') }, async t => {
+    const clone = new Clone(t)
+    cloneRelease(clone, '8087cbaf')
+    const port = String(await findFreePort())
+    const url = parseShopUrl((await clone.run('up', '-d', '--port', port, '--replicas', '1')).stdout)
+    const lastOrderNumber = await buyOneUnit(url)
+    if (isUpgraded) {
+      git(clone.directory, 'checkout', '--quiet', 'd4c4b946')
+      assertShape(t, await clone.run('upgrade'), { status: 0, stdout: /upgraded/ })
+    }
 
-  const listPids = async () => JSON.parse((await clone.run('status', '--json')).stdout).processes.map(({ pid }) => pid)
-  const pids = await listPids()
+    const readStatus = async () => JSON.parse((await clone.run('status', '--json')).stdout)
+    const listPids = async () => (await readStatus()).processes.map(({ pid }) => pid)
+    const pids = await listPids()
 
-  // The release's own command checks out this commit, and runs its `upgrade`.
-  const refusal = { status: 1, stderr: /order-1 runs 1\.11\.0, and only a shop on 1\.12 or later .* upgrade --close/ }
-  assertShape(t, await clone.run('upgrade', '--to', git(repoRoot, 'rev-parse', 'HEAD')), refusal)
-  assertShape(t, await clone.run('upgrade'), refusal)
-  t.strictSame(await listPids(), pids)
+    checkOutLatestCommit(clone)
+    assertShape(t, await clone.run('upgrade'), { status: 1, stderr: problem })
+    t.strictSame(await listPids(), pids)
 
-  assertShape(t, await clone.run('upgrade', '--close'), { status: 0, stdout: /^closing the shop/ })
-  t.equal((await listPids()).length, 3, 'it still has one replica')
-  t.equal(await buyOneUnit(url), lastOrderNumber + 1)
-  t.notOk(existsSync(join(clone.dataDirectory, 'keep-format')))
-  assertShape(t, await clone.run('upgrade'), { status: 0, stdout: /upgraded/ })
-})
+    assertShape(t, await clone.run('upgrade', '--close'), { status: 0, stdout: /^closing the shop/ })
+    t.equal((await listPids()).length, 3, 'it still has one replica')
+    assertShape(t, await readStatus(), { version: bazaarVersion, nodeVersion: /^26\./ })
+    t.equal(await buyOneUnit(url), lastOrderNumber + 1)
+    t.notOk(existsSync(join(clone.dataDirectory, 'keep-format')))
+    assertShape(t, await clone.run('upgrade'), { status: 0, stdout: /upgraded/ })
+  })
+}
 
 t.test('a shop on ae5cb29 warns before it closes for an upgrade', { skip: getSkipReason('ae5cb29') }, async t => {
   const clone = new Clone(t)
@@ -100,7 +110,7 @@ t.test('a shop on ae5cb29 warns before it closes for an upgrade', { skip: getSki
   const lastOrderNumber = await buyOneUnit(await clone.up())
 
   checkOutLatestCommit(clone)
-  assertShape(t, await clone.run('upgrade'), { status: 1, stderr: /up to 30 seconds, and you can't roll back/ })
+  assertShape(t, await clone.run('upgrade'), { status: 1, stderr: /you can't roll back.* up to 30 seconds/ })
   assertShape(t, await clone.run('restart'), {
     status: 1,
     stderr: /an older release started the shop .* upgrade --close/,
@@ -111,7 +121,7 @@ t.test('a shop on ae5cb29 warns before it closes for an upgrade', { skip: getSki
   t.ok(performance.now() - firstOutputAt < 30_000, 'the shop is closed for less than the promised 30 seconds')
 
   t.equal(await buyOneUnit(parseShopUrl(stdout)), lastOrderNumber + 1)
-  assertShape(t, await clone.run('upgrade', '--to', 'ae5cb29'), { status: 2, stderr: /from a release before 1\.12/ })
+  assertShape(t, await clone.run('upgrade', '--to', 'ae5cb29'), { status: 2, stderr: /from a release before 2\.0/ })
 })
 
 function parseShopUrl(output: string): string {

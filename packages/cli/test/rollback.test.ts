@@ -1,5 +1,5 @@
-import { execFileSync } from 'node:child_process'
-import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { execFileSync, spawn } from 'node:child_process'
+import { copyFileSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { keepFormatFile } from '@bazaar/data-directory'
 import t from 'tap'
@@ -17,20 +17,20 @@ const commit = 'git -c user.name=Test -c user.email=test@example.com commit -q -
 const shell = (script: string) => execFileSync('sh', ['-ec', script], { cwd: projectRoot, encoding: 'utf8' })
 
 function commitRelease(tag: string, version: string): void {
-  mkdirSync(join(projectRoot, 'packages/client/src'), { recursive: true })
-  writeFileSync(join(projectRoot, 'packages/client/src/log-entry.ts'), 'export const newestFormat = 10\n')
   writeFileSync(join(projectRoot, 'package.json'), JSON.stringify({ version }))
   shell(`git add --all; ${commit}; git tag ${tag}`)
 }
 
 shell('git init -q')
 commitRelease('v1.9', '1.9.0')
-commitRelease('v1.11', '1.11.0')
-commitRelease('old', '1.12.0')
+commitRelease('v1.12', '1.12.0')
+commitRelease('old', '2.0.0')
 
 let running: object = {}
+let supervisor: object = { nodeVersion: '26.4.0' }
+let rollingRestartCount = 0
 await mockModule(import.meta.resolve('@bazaar/cluster'), {
-  connectCluster: () => ({ status: async () => ({ data }) }),
+  connectCluster: () => ({ status: async () => ({ data, ...supervisor }) }),
   fetchKeptFormat: async () => 10,
   fetchLogFormat: async () => 10,
   fetchRunningReleases: async () => running,
@@ -47,7 +47,9 @@ await mockModule(import.meta.resolve('../../terminal/src/child-process.ts'), {
 })
 await mockModule(import.meta.resolve('../src/commands/exchange-bundles.ts'), { exchangeBundles: () => {} })
 await mockModule(import.meta.resolve('../src/systemd/service-unit.ts'), { updateInstalledUnit: () => {} })
-await mockModule(import.meta.resolve('../src/commands/process-control.ts'), { performRollingRestart: async () => {} })
+await mockModule(import.meta.resolve('../src/commands/process-control.ts'), {
+  performRollingRestart: async () => rollingRestartCount++,
+})
 const { upgradeCommand } = await import('../src/commands/upgrade.ts')
 const { runCommand } = await import('@bazaar/terminal')
 
@@ -86,11 +88,11 @@ t.test("--close is passed on to the other version's upgrade command", async t =>
   t.strictSame(restartArgs, ['upgrade', '--data', data])
 })
 
-t.test('a version before 1.12 is refused, and nothing is checked out', async t => {
+t.test('a version before 2.0 is refused, and nothing is checked out', async t => {
   rmSync(lock)
-  for (const tag of ['v1.9', 'v1.11']) {
+  for (const tag of ['v1.9', 'v1.12']) {
     await t.rejects(upgrade(0, '--to', tag), {
-      message: `can't roll back: ${tag} is from a release before 1.12; to return to it, restore a backup that it made`,
+      message: `can't roll back: ${tag} is from a release before 2.0; to return to it, restore a backup that it made`,
     })
   }
 
@@ -104,4 +106,41 @@ t.test('if one of several servers is too old, even --close is refused', async t 
   for (const args of [[], ['--close'], ['--to', 'old', '--close']]) {
     await t.rejects(upgrade(0, ...args), { message: /^server web-2 runs 1\.9\.0, .* stop every server that runs/ })
   }
+})
+
+t.test('a supervisor on Node.js before 26.4 needs --close, or a restart where that is impossible', async t => {
+  const countBefore = rollingRestartCount
+  const problem = 'the shop was started on Node\\.js 26\\.3\\.9, and this version needs 26\\.4 or later'
+  const restartAdvice = new RegExp(`^${problem}; stop this server with ".* down .*", and start it as you usually do$`)
+
+  running = { hasOtherServers: true }
+  supervisor = { pid: process.pid, nodeVersion: '26.3.9' }
+  await t.rejects(upgrade(0, '--close'), { message: restartAdvice })
+
+  running = { hasOtherServers: false }
+  const closeAdvice = new RegExp(`^${problem}; run ".* upgrade --close `)
+  await t.rejects(upgrade(0), { message: process.platform === 'linux' ? closeAdvice : restartAdvice })
+
+  // /proc has no such process, as on macOS.
+  supervisor = { pid: 2 ** 30, nodeVersion: '26.3.9' }
+  await t.rejects(upgrade(0, '--close'), { message: restartAdvice })
+  t.equal(rollingRestartCount, countBefore)
+})
+
+t.test("a supervisor that reports no Node.js is judged by its executable, even after that's deleted", async t => {
+  t.capture(console, 'log')
+  const countBefore = rollingRestartCount
+  running = { hasOtherServers: false }
+
+  const executable = join(createTempDirectory(), 'node')
+  copyFileSync(process.execPath, executable)
+  const child = spawn(executable, ['-e', 'process.stdin.resume()'])
+  t.teardown(() => child.kill())
+  if (process.platform === 'linux') rmSync(executable)
+  supervisor = { pid: child.pid }
+  await upgrade(0)
+  t.equal(rollingRestartCount, countBefore + 1)
+
+  supervisor = { pid: 2 ** 30 }
+  await t.rejects(upgrade(0), { message: /^can't tell which Node\.js the shop was started on, / })
 })

@@ -28,6 +28,11 @@ export function prepareRestart({ pid, data: dataDirectory }: SupervisorStatus): 
   return () => runProgram(join(projectRoot, 'bin/bazaar'), args, { cwd: env.PWD ?? dataDirectory, env, ...user })
 }
 
+/** Whether `prepareRestart` can learn how the shop was started. It can't on macOS, which has no /proc. */
+export function canRestartShop({ pid }: SupervisorStatus): boolean {
+  return pathExists(`/proc/${pid}`)
+}
+
 /** True under systemd, and after `up -d` on Linux. A shop in a terminal or a container can't be started there again. */
 export function isBackgroundShop({ pid, data: dataDirectory }: SupervisorStatus): boolean {
   if (findUnitByPid(pid) !== null) return true

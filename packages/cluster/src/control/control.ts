@@ -1,6 +1,6 @@
-import { pid } from 'node:process'
+import { pid, versions } from 'node:process'
 import { findHighestTermLeader } from '@bazaar/client'
-import { hasRemoteLeader, pollUntil } from '@bazaar/contract'
+import { bazaarVersion, hasRemoteLeader, pollUntil } from '@bazaar/contract'
 import { ClusterError } from '../base/errors.ts'
 import { type ManagedProcess, shutdownGracePeriodMs } from '../supervisor/managed-process.ts'
 import type { Supervisor } from '../supervisor/supervisor.ts'
@@ -67,11 +67,12 @@ export function createLocalControl(
   supervisor: Supervisor,
   group = createLocalProcessGroup(dataDir, supervisor),
 ): LocalControl {
-  return createGroupControl({ url, data: dataDir, pid }, group, () => supervisor.isStopping)
+  const shop = { url, data: dataDir, pid, version: bazaarVersion, nodeVersion: versions.node }
+  return createGroupControl(shop, group, () => supervisor.isStopping)
 }
 
 export function createGroupControl(
-  shop: Pick<SupervisorStatus, 'url' | 'data' | 'pid'>,
+  shop: Pick<SupervisorStatus, 'url' | 'data' | 'pid' | 'version' | 'nodeVersion'>,
   group: ProcessGroup,
   isStopping = () => false,
 ): LocalControl {

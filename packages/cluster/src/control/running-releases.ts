@@ -33,7 +33,7 @@ export async function fetchRunningReleases({ data, processes, machine }: Supervi
     Promise.all(replicaNames.map(name => fetchServers(data, name))),
   ])
 
-  // A replica of 1.12 lists a server of 1.3 or earlier with null as its host and version.
+  // A replica of 1.12, which `upgrade --close` also asks, may list a server with null as its host and version.
   const ofServers = serverLists.flat().map(({ host, version }) => ({ name: `server ${host ?? 'unknown'}`, version }))
   const releases = [...ofProcesses.filter(release => release !== null), ...ofServers]
   if (releases.length === 0) throw new ClusterError('WRONG_STATE', 'no process reported which release it runs')
