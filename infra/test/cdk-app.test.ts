@@ -402,7 +402,7 @@ t.test('an update closes a stack that got its domain later under 1.12', async t 
 
 t.test('clearing orders tells the shop, which would otherwise remember being open', async t => {
   await deployWith({ orders: 'open' }, { Orders: 'open' })
-  t.match((await synthesize({ context: { orders: '' } })).template, "export ORDERS_OPTION='samples'")
+  t.match((await synthesize({ context: { orders: '' } })).template, "export BAZAAR_ORDERS='samples'")
 })
 
 t.test('a misspelled key on the command line stops every command, and the error names the right one', async t => {

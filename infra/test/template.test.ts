@@ -384,7 +384,7 @@ t.test('a stack with a domain requires tokens unless told otherwise, and any oth
   t.strictSame(listExports({ domain: 'shop.example', orders: 'open' }), ["export BAZAAR_ORDERS='open'"])
 
   const samples = { domain: 'shop.example', orders: 'samples' }
-  t.strictSame(listExports(samples), ["export BAZAAR_ORDERS='token'", "export ORDERS_OPTION='samples'"])
+  t.strictSame(listExports(samples), ["export BAZAAR_ORDERS='samples'"])
   t.equal(readChoices(JSON.stringify(getTemplate(samples))).orders, 'samples')
 
   const first = getTemplate({ domain: 'shop.example', currency: 'EUR' })

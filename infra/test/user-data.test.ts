@@ -147,34 +147,6 @@ t.test('a complete build is never fetched again', async t => {
   t.hasStrict(await instance.boot(commit), { signal: { Status: 'SUCCESS' } })
 })
 
-t.test("an installed build that can't read log format 10 is refused, and keeps running", async t => {
-  const { home, formatLock, commit, boot } = await createInstance(t)
-  const installed = join(home, 'opt/builds/installed')
-  mkdirSync(join(installed, 'packages/client/src'), { recursive: true })
-  mkdirSync(join(home, 'systemd/system'), { recursive: true })
-  const unit = `[Service]\nExecStart=/opt/node ${installed}/apps/frontend/dist/bundle.js\n`
-  writeFileSync(join(home, 'systemd/system/bazaar-frontend-1.service'), unit)
-
-  const newCommit = commit()
-  const bootOver = (source: string) => {
-    writeFileSync(join(installed, 'packages/client/src/log-entry.ts'), source)
-    return boot(newCommit)
-  }
-
-  for (const source of ['', 'export const newestFormat = 9\n']) {
-    const { signal, calls } = await bootOver(source)
-    t.hasStrict(signal, {
-      Status: 'FAILURE',
-      Reason:
-        "step release failed: the installed commit can't read log format 10, so a failed update couldn't return to it: deploy release 1.12 first",
-    })
-    t.notMatch(calls, /stop|umount|daemon-reload/)
-    t.notOk(existsSync(formatLock))
-  }
-
-  t.hasStrict((await bootOver('export const newestFormat = 10\n')).signal, { Status: 'SUCCESS' })
-})
-
 t.test('a failed first deployment unmounts its volume, but a later one keeps the shop running', async t => {
   const instance = await createInstance(t)
   const [broken, working] = [instance.commit('opening() { false; }'), instance.commit()]

@@ -1,4 +1,3 @@
-import { execFileSync } from 'node:child_process'
 import { mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Alert, BackupStatus } from '@bazaar/contract'
@@ -49,17 +48,6 @@ t.test('a directory is remembered until --backup-to off, and its problems never 
     t.strictSame(await waitUntilIdle(shop), [])
     t.strictSame(await shop.listAlertsExceptMissingBackup(), [])
   }
-})
-
-t.test('no process is given off, which 1.12 would take for a directory after a rollback', async t => {
-  const shop = new TestShop(t, { environment: { BAZAAR_REPLICAS: '1' } })
-  await shop.up('--backup-to', 'off')
-
-  const { processes } = JSON.parse(await shop.runOrThrow('status', '--json'))
-  const { pid } = processes.find(({ name }) => name === 'frontend-1')
-  const commandLine = execFileSync('ps', ['eww', '-p', String(pid)], { encoding: 'utf8' })
-  const readVariable = (name: string) => new RegExp(` ${name}=(\\S*)`).exec(commandLine)?.[1] ?? ''
-  t.strictSame(['BAZAAR_NAME', 'BAZAAR_BACKUP_TO'].map(readVariable), ['frontend-1', ''])
 })
 
 t.test('a bucket is remembered with its endpoint and region, but not its key', { skip: s3SkipReason }, async t => {

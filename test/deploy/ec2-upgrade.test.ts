@@ -1,6 +1,5 @@
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
-import { assertShape } from '../support/assert-shape.ts'
 import { buildBaseImage } from '../support/deploy/base-image.ts'
 import { mockAwsUrl } from '../support/deploy/mock-aws-config.ts'
 import {
@@ -16,15 +15,12 @@ import { skipUnlessSoak } from '../support/soak.ts'
 import { createTempDirectory } from '../support/temp-directory.ts'
 import { waitFor } from '../support/wait.ts'
 
-/** The last release whose user data has the installer in it. It reads the order log up to format 8. */
-const releaseWithoutInstaller = '09adacd8'
-
 const skip = skipUnlessSoak || (getInstanceSkipReason() ?? getCdkSkipReason() ?? false)
 
-// Moves one instance between that release's user data and today's.
-t.test('upgrading an EC2 instance from an older release', { skip }, async t => {
+// Moves one instance between the latest release's user data and today's.
+t.test('upgrading an EC2 instance from the latest release', { skip }, async t => {
   const imageDirectory = createInstanceDirectory()
-  const image = await buildBaseImage(imageDirectory, [releaseWithoutInstaller, latestRelease])
+  const image = await buildBaseImage(imageDirectory, [latestRelease])
   const directory = createTempDirectory({ parent: imageDirectory, prefix: 'upgrade-' })
   const repository = new TestRepository(join(directory, 'repository'))
   const instance = new MockEc2Instance(directory, image, repository.directory, {})
@@ -35,27 +31,20 @@ t.test('upgrading an EC2 instance from an older release', { skip }, async t => {
   const newCommit = await repository.head()
   await repository.checkOut(latestRelease)
   const latestCommit = await repository.head()
-  await repository.checkOut(releaseWithoutInstaller)
-  const oldCommit = await repository.head()
 
   const getUserData = async (commit: string, appDirectory?: string) => {
     const context = { repository: 'file:///srv/bazaar', commit, registry: mockAwsUrl }
     const template = await synthesizeTemplate(context, join(directory, 'cdk.out'), appDirectory)
     return extractUserData(template, signalUrl + commit)
   }
-  const oldUserData = await getUserData(oldCommit, await checkOutApp(oldCommit, createTempDirectory()))
+  const oldUserData = await getUserData(latestCommit, await checkOutApp(latestCommit, createTempDirectory()))
 
   const request = async (path: string, ...args: string[]) => {
     const curl = ['curl', '-sS', '--fail-with-body', '--max-time', '120']
     return JSON.parse(await instance.execInNetwork(...curl, ...args, `http://127.0.0.1${path}`)).data
   }
 
-  /** Leaves out the member that only some of the releases have. */
-  const readOrder = async (number: number) => {
-    const { refundDue, ...order } = await request(`/orders/${number}`)
-    return order
-  }
-
+  const readOrder = (number: number) => request(`/orders/${number}`)
   const placedOrders: { number: number }[] = []
   const isLogFormatUnlocked = async () => !(await instance.exec('ls', '/var/lib/bazaar')).includes('keep-format')
 
@@ -75,25 +64,12 @@ t.test('upgrading an EC2 instance from an older release', { skip }, async t => {
   const step = (title: string, scenario: (t: Test) => Promise<void>) =>
     t.test(title, t.passing() ? {} : { skip: 'an earlier step failed' }, scenario)
 
-  await step("the older release's user data sets up the instance", t => checkBoot(t, oldUserData, oldCommit))
+  await step("the latest release's user data sets up the instance", t => checkBoot(t, oldUserData, latestCommit))
 
-  await step('this commit refuses to replace it, and it keeps running', async t => {
-    await instance.stop()
-    assertShape(t, await instance.boot(await getUserData(newCommit)), {
-      Status: 'FAILURE',
-      Reason: /^step release failed: .* deploy release 1\.12 first$/,
-    })
+  await step("today's user data takes it over", async t => checkBoot(t, await getUserData(newCommit), newCommit))
 
-    const { number } = await waitFor('the shop to open', () => request('/orders/1').catch(() => null))
-    t.equal(number, 1)
-  })
-
-  await step('a rollback to the older user data keeps the orders, and needs no repository', t =>
-    repository.whileUnreachable(() => checkBoot(t, oldUserData, oldCommit)),
-  )
-
-  await step("today's user data takes it over with the latest release, and then with this commit", async t => {
-    await checkBoot(t, await getUserData(latestCommit), latestCommit)
+  await step('a rollback to the older user data keeps the orders, and needs no repository', async t => {
+    await repository.whileUnreachable(() => checkBoot(t, oldUserData, latestCommit))
     await checkBoot(t, await getUserData(newCommit), newCommit)
   })
 

@@ -60,31 +60,3 @@ t.test(`two servers go from ${latestRelease} to this release and back while both
     await t.resolves(waitFor(url, async () => (await second.request('GET', `/${url}`)).bytes.equals(image)))
   }
 })
-
-// A 1.12 leader can't check a payment's ID and amount.
-t.test(`a payment waits for a leader of this release, and ${latestRelease} reads its entry`, { skip }, async t => {
-  const olderRepo = await checkOutRelease(latestRelease)
-  const database = await ReplicatedPostgresServer.create()
-  t.teardown(() => database.destroy())
-
-  const older = await addServer(t, database.url, { repoDirectory: olderRepo })
-  pinLeader(database, older)
-  const newer = await addServer(t, database.url)
-
-  const cart = await newer.requestOrThrow('POST', '/orders', { lines: [{ name: 'Tux', quantity: 1 }], hold: 3600 })
-  const path = `/orders/${cart.number}`
-  const payment = { state: 'placed', payment: { id: 'pi_1', amount: cart.total } }
-  t.hasStrict(await newer.request('PATCH', path, payment), { status: 503, error: { reason: 'UPGRADING' } })
-  t.hasStrict(await older.requestOrThrow('GET', path), { state: 'held', version: cart.version })
-
-  pinLeader(database, newer)
-  await older.runOrThrow('down')
-  await waitFor('the payment', async () => (await newer.request('PATCH', path, payment)).status === 200)
-  const repeated = await newer.requestOrThrow('PATCH', path, { data: { payment: 'pi_1' } })
-
-  pinLeader(database, older)
-  await newer.runOrThrow('down')
-  await older.upInForeground()
-  const { version } = repeated
-  t.hasStrict(await older.requestOrThrow('GET', path), { state: 'placed', data: { payment: 'pi_1' }, version })
-})

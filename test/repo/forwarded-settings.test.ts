@@ -31,8 +31,7 @@ for (const { processName, settings, readConfig } of services) {
         for (const nodeNumber of [undefined, 1]) {
           const specs = buildTopology({ ...defaultClusterSettings, [name]: value }, '/data', nodeNumber)
           const config: Record<string, unknown> = readConfig(specs.find(spec => spec.name === processName)?.env ?? {})
-          // A frontend of 1.12 doesn't start with `samples`, so that value reaches it through the data directory.
-          t.strictSame(config[name], name === 'orders' && value === 'samples' ? null : value)
+          t.strictSame(config[name], value)
         }
       }
     })

@@ -136,7 +136,7 @@ tap.test("the operation that reads an order's buyer lists its own errors and the
 })
 
 tap.test('every public error reason has an example', async t => {
-  const reasons = Object.keys(httpStatusByReason).filter(reason => !['NOT_LEADER', 'STANDBY'].includes(reason))
+  const reasons = Object.keys(httpStatusByReason).filter(reason => reason !== 'NOT_LEADER')
   t.strictSame(Object.keys(openApiDocument.components.examples).sort(), reasons.sort())
   for (const [reason, { value }] of Object.entries(openApiDocument.components.examples)) {
     t.hasStrict(value, { error: { code: httpStatusByReason[reason as keyof typeof httpStatusByReason], reason } })

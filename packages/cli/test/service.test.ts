@@ -57,7 +57,9 @@ t.test('options stay until they are reset, and paths become absolute', async t =
   t.equal(merged.cors, undefined)
   t.equal(merged.backupTo, resolve('backups'))
   t.equal(planChanges({ passed: { backupTo: 'S3://bucket/Shop' } }).backupTo, 's3://bucket/Shop')
-  t.strictSame(planChanges({ saved: { backupTo: '/mnt' }, passed: { backupTo: 'off' } }), { backupTo: '' })
+  for (const backupTo of ['off', '']) {
+    t.strictSame(planChanges({ saved: { backupTo: '/mnt' }, passed: { backupTo } }), { backupTo: 'off' })
+  }
 })
 
 t.test('rejects values that would break out of a file, or bypass Caddy', async t => {

@@ -4,7 +4,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { readUnitVariable } from '@bazaar/cluster'
-import { readSavedBackupOption, saveBackupOption } from '@bazaar/data-directory'
+import { saveBackupOption } from '@bazaar/data-directory'
 import { runCommand } from '@bazaar/terminal'
 import t from 'tap'
 import { createTempDirectory } from '../../../test/support/temp-directory.ts'
@@ -76,8 +76,8 @@ t.test('the frontend may write to its backup directory, and settings stay text i
   t.match(readUnit('frontend-1'), '\nReadWritePaths="-/mnt/remembered"\n')
 
   await writeUnits('--backup-to', 'off')
-  t.notMatch(readUnit('frontend-1'), /BAZAAR_BACKUP_TO=[^"]|^ReadWritePaths="/m)
-  t.equal(await readSavedBackupOption(join(directory, 'data')), null)
+  t.match(readUnit('frontend-1'), '\nEnvironment="BAZAAR_BACKUP_TO=off"\n')
+  t.notMatch(readUnit('frontend-1'), /^ReadWritePaths="/m)
 })
 
 t.test('a socket holds the port, but only for as long as the frontend wants it', async t => {

@@ -60,7 +60,7 @@ t.test('slow calls are sent once, within the limit on connections, and their res
 
 t.test('after an unknown outcome, no rejection of a write is final', async t => {
   for (const unknown of [drop, gatewayTimeout, fail('NO_QUORUM')]) {
-    for (const reason of ['OUT_OF_STOCK', 'TOO_MANY_REQUESTS', 'OVERLOADED', 'STANDBY'] as const) {
+    for (const reason of ['OUT_OF_STOCK', 'TOO_MANY_REQUESTS', 'OVERLOADED', 'UPGRADING'] as const) {
       const { shop, keys } = await startMockShop(t, unknown, fail(reason, {}, longWait))
       const error = await shop.placeOrder(order).catch(error => error)
       assertShape(t, error, { name: 'ConnectionError', cause: { reason }, isOutcomeUnknown: true })
@@ -72,7 +72,7 @@ t.test('after an unknown outcome, no rejection of a write is final', async t => 
 
 t.test("a write's outcome is unknown unless its error proves that nothing happened, and a read's never is", async t => {
   const unknown = ['INTERNAL', 'NO_QUORUM', 'OVERLOADED', 'PAYMENT_DOWN'] as const
-  const known = ['INVALID', 'OUT_OF_STOCK', 'TOO_MANY_REQUESTS', 'STANDBY', 'UPGRADING'] as const
+  const known = ['INVALID', 'OUT_OF_STOCK', 'TOO_MANY_REQUESTS', 'UPGRADING'] as const
   const badGateway: RequestListener = (_, response) => response.writeHead(502, longWait).end('Bad Gateway')
   const cases = [
     ...unknown.map(reason => ({ handler: fail(reason, {}, longWait), reason, isOutcomeUnknown: true })),

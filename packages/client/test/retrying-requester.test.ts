@@ -47,7 +47,7 @@ tap.test('a write that may have been received is repeated only if that is safe',
     await t.resolves(requester.call('POST', '/x', '{}', { isRepeatable: true }))
   }
 
-  const { requester, keys } = await setUp(t, fail(429, 'TOO_MANY_REQUESTS'), fail(503, 'STANDBY'), cutMidway)
+  const { requester, keys } = await setUp(t, fail(429, 'TOO_MANY_REQUESTS'), fail(503, 'UPGRADING'), cutMidway)
   await t.rejects(requester.call('POST', '/x'), { name: 'ConnectionError' })
   t.equal(keys.length, 3, 'a request that was rejected untouched is repeated')
 })

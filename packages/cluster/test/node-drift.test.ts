@@ -6,12 +6,12 @@ import { startControlServer } from '../src/control/control-server.ts'
 import { createNodeControl, listDrift, shareAdminToken } from '../src/nodes/node-drift.ts'
 
 const token = 'n'.repeat(43)
-const olderNode = { status: async () => ({}) }
+const localControl = { status: async () => ({}) }
 
 function createNode(settings = {}) {
   const dataDir = createTempDirectory()
   const readToken = () => readFileSync(join(dataDir, 'admin-token'), 'utf8')
-  return { ...createNodeControl(olderNode, dataDir, settings), readToken }
+  return { ...createNodeControl(localControl, dataDir, settings), readToken }
 }
 
 /** Shares the token from node a, whose data directory has a socket for each node that isn't null. */
@@ -33,11 +33,10 @@ async function share(t: Test, nodes: Record<string, object | null>): Promise<str
 t.test('a renewal reaches the nodes that it can, and says what to do about each of the others', async t => {
   const b = createNode()
   const fullDisk = { setAdminToken: () => Promise.reject(new Error('ENOSPC')) }
-  const nodes = { a: olderNode, b, c: null, d: olderNode, e: createNode({ adminToken: 'own' }), f: fullDisk }
+  const nodes = { a: {}, b, c: null, e: createNode({ adminToken: 'own' }), f: fullDisk }
 
   t.strictSame(await share(t, nodes), [
     'node c is not responding; copy DATA/admin-token from this node into its data directory',
-    'node d was started by an older release; copy DATA/admin-token from this node into its data directory',
     'node e uses ADMIN_TOKEN; set it to the new token, and restart that node',
     "node f can't save the token (ENOSPC); copy DATA/admin-token from this node into its data directory",
   ])

@@ -209,7 +209,7 @@ t.test("a node's topology has only its own processes, and passes on settings tha
     BAZAAR_STOCK: '7',
     BAZAAR_RESTOCK_MS: '0',
   })
-  t.hasStrict(frontend?.env, { BAZAAR_NAME: 'frontend-2', BAZAAR_OWN_PRODUCTS: '0' })
+  t.hasStrict(frontend?.env, { BAZAAR_NAME: 'frontend-2' })
 })
 
 t.test("only the replicas' heap grows with the server's memory", async t => {

@@ -1,6 +1,5 @@
 /** Remembers `--backup-to`, so that a restart without the option doesn't end the backups. */
 import { rm } from 'node:fs/promises'
-import { backupOptionOff } from '@bazaar/contract'
 import { readJsonFile, syncDirectory, writeFileAtomic } from './files.ts'
 import { localFilePath } from './local-files.ts'
 
@@ -27,14 +26,7 @@ export function saveBackupOption(dataDirectory: string, option: SavedBackupOptio
   return writeFileAtomic(localFilePath(dataDirectory, 'backupOption'), `${JSON.stringify(option)}\n`)
 }
 
-/**
- * Carries out `--backup-to off`, and returns the value for the frontend. That is never `off`, which a frontend that was
- * rolled back to 1.12 would take for a directory.
- */
-export async function forgetBackupOptionIfOff(dataDirectory: string, backupTo: string): Promise<string> {
-  if (backupTo !== backupOptionOff) return backupTo
-
+export async function forgetBackupOption(dataDirectory: string): Promise<void> {
   await rm(localFilePath(dataDirectory, 'backupOption'), { force: true })
   await syncDirectory(dataDirectory)
-  return ''
 }

@@ -67,12 +67,8 @@ export async function writeFileAtomic(
 
 /** Resolves once the directory's new and renamed entries are on disk. */
 export async function syncDirectory(path: string): Promise<void> {
-  const directory = await open(path, 'r')
-  try {
-    await directory.sync()
-  } finally {
-    await directory.close()
-  }
+  await using directory = await open(path, 'r')
+  await directory.sync()
 }
 
 /** Unlike `existsSync`, throws if it can't tell, as after a disk error or without permission. */

@@ -40,26 +40,23 @@ export async function readHistory(replicaDirectory: string): Promise<LineMark | 
  * if that line is damaged, or if the log is empty or missing.
  */
 export async function readLineMark(replicaDirectory: string, offset: number): Promise<LineMark | null> {
-  const log = await open(join(replicaDirectory, 'log.jsonl')).catch(error => {
-    if (error.code !== 'ENOENT') throw error
+  await using log = await open(join(replicaDirectory, 'log.jsonl')).catch(error => {
+    if (error.code === 'ENOENT') return null
+    throw error
   })
-  if (log === undefined) return null
+  if (log === null) return null
 
-  try {
-    // An incomplete line may follow the last complete one, so this looks back by two lines.
-    const start = Math.max(0, Math.min(offset, (await log.stat()).size) - 2 * maxLogLineBytes)
-    const { buffer, bytesRead } = await log.read({ buffer: Buffer.alloc(3 * maxLogLineBytes), position: start })
-    const bytes = buffer.subarray(0, bytesRead)
+  // An incomplete line may follow the last complete one, so this looks back by two lines.
+  const start = Math.max(0, Math.min(offset, (await log.stat()).size) - 2 * maxLogLineBytes)
+  const { buffer, bytesRead } = await log.read({ buffer: Buffer.alloc(3 * maxLogLineBytes), position: start })
+  const bytes = buffer.subarray(0, bytesRead)
 
-    const nextNewline = bytes.indexOf(newlineByte, offset - start)
-    const lastByte = nextNewline === -1 ? bytes.lastIndexOf(newlineByte) : nextNewline
-    if (lastByte <= 0) return null
+  const nextNewline = bytes.indexOf(newlineByte, offset - start)
+  const lastByte = nextNewline === -1 ? bytes.lastIndexOf(newlineByte) : nextNewline
+  if (lastByte <= 0) return null
 
-    const line = new LineCursor(bytes.subarray(bytes.lastIndexOf(newlineByte, lastByte - 1) + 1))
-    if (!line.next() || !line.verify()) return null
+  const line = new LineCursor(bytes.subarray(bytes.lastIndexOf(newlineByte, lastByte - 1) + 1))
+  if (!line.next() || !line.verify()) return null
 
-    return { id: `${line.index}-${line.term}-${line.crc}`, offset: start + lastByte }
-  } finally {
-    await log.close()
-  }
+  return { id: `${line.index}-${line.term}-${line.crc}`, offset: start + lastByte }
 }

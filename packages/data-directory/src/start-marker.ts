@@ -25,8 +25,8 @@ export async function saveStartMarker(dataDirectory: string, name: string): Prom
   while (!hasEntries(path)) await sleep(firstEntryPollIntervalMs, undefined, { ref: false })
 
   // After a power failure, the marker must not exist without that entry.
-  const log = await open(path)
-  await log.sync().finally(() => log.close())
+  await using log = await open(path)
+  await log.sync()
   await writeFile(markerPath(dataDirectory), '')
   await syncDirectory(dataDirectory)
 }

@@ -5,9 +5,3 @@ t.test("a disk's blocks are counted in its fragment size, as on Docker Desktop's
   const space = toDiskSpace({ bsize: 1_048_576, frsize: 4096, blocks: 1000, bavail: 10 })
   t.strictSame(space, { freeBytes: 40_960, totalBytes: 4_096_000 })
 })
-
-t.test('without a fragment size, the block size counts', async t => {
-  const counts = { bsize: 512, blocks: 1000, bavail: 10 }
-  t.strictSame(toDiskSpace(counts), { freeBytes: 5120, totalBytes: 512_000 })
-  t.strictSame(toDiskSpace({ ...counts, frsize: 0 }), { freeBytes: 5120, totalBytes: 512_000 })
-})

@@ -4,10 +4,9 @@ import { asJson } from '../../../test/support/as-json.ts'
 import { planCancellation } from '../src/admin/orders/model/cancel-order.ts'
 import { getMissingProducts, needsCount, shortages } from '../src/admin/orders/model/shortages.ts'
 import { activeOrderNumber, claimNextOrder, packableOrders } from '../src/admin/shipping/packing-claims.ts'
-import { saveStockCount } from '../src/admin/state/product-api.ts'
 import { storeProducts } from '../src/admin/state/product-state.ts'
 import { finishFirstLoad, mug } from './fixtures/admin.ts'
-import { createFailure, mockApi } from './fixtures/api.ts'
+import { mockApi } from './fixtures/api.ts'
 import { addOrder, mugLine, openAdminWith, vase, vaseLine } from './fixtures/vases.ts'
 
 await finishFirstLoad()
@@ -66,10 +65,4 @@ t.test("a packer isn't given an order whose last unit has just shipped or been r
 
 t.test('an order with a short product is restocked like any other', async t => {
   t.strictSame(await planCancellation(addOrder(1)), { change: { state: 'cancelled' }, warning: null })
-})
-
-t.test("a short count that the log can't hold yet fails at once", async t => {
-  const { requests } = mockApi(createFailure('UPGRADING', { cause: 'shortage' }, 503))
-  await t.rejects(saveStockCount({ name: 'VASE', counted: 0, seen: 1, allowShortage: true }), { reason: 'UPGRADING' })
-  t.equal(requests.length, 1)
 })

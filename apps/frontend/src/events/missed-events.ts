@@ -93,11 +93,9 @@ export class MissedEventLoader {
   }
 
   #fetchShared(after: number): Promise<MissedEvents> {
-    let pending = this.#pendingFetches.get(after)
-    if (pending === undefined) {
-      pending = this.#fetch(after).finally(() => this.#pendingFetches.delete(after))
-      this.#pendingFetches.set(after, pending)
-    }
+    const pending = this.#pendingFetches.getOrInsertComputed(after, () =>
+      this.#fetch(after).finally(() => this.#pendingFetches.delete(after)),
+    )
 
     return pending
   }

@@ -480,13 +480,13 @@ tap.test('a rejection reaches the client only if no earlier attempt can take eff
   const abandoned = new AbandonedCallError('NOT_LEADER', 'no longer the leader')
   const unknownField = new BazaarError('INVALID', 'unknown field')
   const forwarded = new BazaarError('NO_QUORUM', "the leader's server didn't respond")
-  const standby = new BazaarError('STANDBY', 'the leader runs an older release')
+  const upgrading = new BazaarError('UPGRADING', 'the leader runs an older release')
 
   // The first attempt is sent in term 5.
   const cases: [first: Error, nextTerm: number, second: object, reason: string][] = [
-    [refused, 6, standby, 'STANDBY'],
-    [lost, 6, standby, 'NO_QUORUM'],
-    [deposed, 6, standby, 'NO_QUORUM'],
+    [refused, 6, upgrading, 'UPGRADING'],
+    [lost, 6, upgrading, 'NO_QUORUM'],
+    [deposed, 6, upgrading, 'NO_QUORUM'],
     [forwarded, 5, soldOut, 'NO_QUORUM'],
     [forwarded, 6, soldOut, 'OUT_OF_STOCK'],
     [refused, 5, soldOut, 'OUT_OF_STOCK'],

@@ -51,10 +51,3 @@ t.test("a server that may have missed another's change grants nothing without a 
   Object.assign(catalog, { mayMissChanges: true, samples: new BazaarError('NO_QUORUM', 'no catalog responded') })
   await t.rejects(tracker.readConfirmed(), { reason: 'NO_QUORUM' })
 })
-
-t.test('the samples stay known while the catalog is rolled back to 1.12', async t => {
-  const { catalog, tracker } = await setUp()
-  catalog.samples = new BazaarError('ROUTE_NOT_FOUND', 'no such route')
-  tracker.onFeedConnected({ index: 5 })
-  t.strictSame(await tracker.read(), withTux)
-})

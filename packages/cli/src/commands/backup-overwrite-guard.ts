@@ -31,7 +31,7 @@ export class OverwriteGuard {
   static async open(file: string): Promise<OverwriteGuard | null> {
     if (file === '-' || !statSync(file, { throwIfNoEntry: false })?.isFile()) return null
 
-    const handle = await open(file).catch(error => {
+    await using handle = await open(file).catch(error => {
       if (error.code !== 'EACCES') throw error
       throw new CommandLineError(
         `${shellQuote(file)} was not replaced, because it isn't readable and may be another shop's backup; ` +
@@ -39,15 +39,11 @@ export class OverwriteGuard {
       )
     })
 
-    try {
-      const trailer = await readTrailer(handle)
-      if (trailer === null) return null
+    const trailer = await readTrailer(handle)
+    if (trailer === null) return null
 
-      const lastOrder = trailer.orders === 0 ? null : await findLastOrder(handle)
-      return new OverwriteGuard(file, lastOrder, trailer.access?.hasStore === true)
-    } finally {
-      await handle.close()
-    }
+    const lastOrder = trailer.orders === 0 ? null : await findLastOrder(handle)
+    return new OverwriteGuard(file, lastOrder, trailer.access?.hasStore === true)
   }
 
   observe(entry: LogEntry): void {

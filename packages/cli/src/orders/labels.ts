@@ -61,9 +61,7 @@ function groupOmittedOrders(
 
     const missingPart = hasParcel(order) ? 'no address' : 'nothing to ship'
     const reason = describeHold(order) ?? (isPickup(order) ? 'pickup' : missingPart)
-    const numbers = numbersByReason.get(reason) ?? []
-    numbers.push(String(order.number))
-    numbersByReason.set(reason, numbers)
+    numbersByReason.getOrInsert(reason, []).push(String(order.number))
   }
 
   return numbersByReason

@@ -63,8 +63,8 @@ export function planSettingChanges({ passed, saved, domain, savedDomain }: Servi
     if (input !== undefined) changes[name] = normalizeInput(name, input)
   }
 
-  // After a rollback, 1.12 would take `off` for a directory. An empty value ends the backups too (see `planService`).
-  if (changes.backupTo === backupOptionOff) changes.backupTo = ''
+  // Without a value, the shop would go on using the destination that it remembers.
+  if (changes.backupTo === '') changes.backupTo = backupOptionOff
 
   const merged = { ...saved, ...changes }
   const proxies = merged.trustProxy ? merged.trustProxy.split(',').map(network => network.trim()) : []

@@ -1,7 +1,7 @@
 import { isS3Url, readS3Variables } from '@bazaar/backup/settings'
 import { backupOptionOff } from '@bazaar/contract'
 import {
-  forgetBackupOptionIfOff,
+  forgetBackupOption,
   readSavedBackupOption,
   type SavedBackupOption,
   saveBackupOption,
@@ -9,10 +9,7 @@ import {
 
 type Environment = Readonly<Record<string, string | undefined>>
 
-/**
- * The destination from `--backup-to`, or else the one that this server remembers. The frontend saves it, rather than
- * `up`, because after an upgrade it may run under the supervisor of 1.12.
- */
+/** The destination from `--backup-to`, or else the one that this server remembers. */
 export class BackupOption {
   /** Why the remembered destination can't be read, as of the last `get`. */
   readProblem: string | null = null
@@ -47,7 +44,8 @@ export class BackupOption {
   }
 
   async remember(): Promise<void> {
-    if ((await forgetBackupOptionIfOff(this.#dataDirectory, this.#passed)) === '') return
+    if (this.isOmitted) return
+    if (this.#passed === backupOptionOff) return forgetBackupOption(this.#dataDirectory)
 
     // An endpoint with a password is rejected when it's used, but must not reach the file either.
     const option = this.#describePassed()

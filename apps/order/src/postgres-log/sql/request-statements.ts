@@ -68,7 +68,7 @@ const isRecent = `created_at > now() - interval '${forwardTimeoutMs} ms'`
 
 /**
  * Forwarded batches of commands. They're inserted with `is_taken` already set, because the leader takes any row
- * without it for a waiting record write. So does a 1.12 leader.
+ * without it for a waiting record write. So does a 2.0 leader.
  *
  * These statements find rows only by ID, so they stay fast even if many deleted rows are waiting for VACUUM.
  */

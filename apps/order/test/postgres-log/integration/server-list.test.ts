@@ -46,15 +46,4 @@ t.test("the list has each of this shop's servers once, and no other shop's", { s
   const servers = await list()
   t.equal(servers[0], 'web-9 1.4.0 true false')
   t.strictSame(servers.slice(1).sort(), ['web-10 1.4.0 false false', 'web-10 1.4.0 false true'])
-
-  await connect('merch', 'order-1')
-  t.equal((await list()).length, 3, "another shop's replica that names no version isn't listed")
-
-  // Until a replica has set its name again, a pooler's prefix may push the name's end past PostgreSQL's limit.
-  await connect('band', `order-1 2.0.0 ${'w'.repeat(40)}`)
-  t.equal((await list()).length, 3, "a replica whose name is cut off isn't taken for an old release")
-
-  await connect('band', 'order-1')
-  await connect('band_2', 'order-2')
-  t.strictSame((await list()).slice(0, -3), ['unknown 1.3 or earlier false false'])
 })

@@ -65,9 +65,8 @@ export async function openBenchmarkTarget(
 }
 
 async function findSamples(client: CheckoutClient, products: readonly Product[]): Promise<Product[]> {
-  // A 1.12 shop lists all twelve samples, even those that the owner has edited, so `looksLikeSample` checks each.
   const names = await client.sampleNames()
-  return products.filter(product => looksLikeSample(product) && (names?.includes(product.name) ?? true))
+  return products.filter(product => names?.includes(product.name) ?? looksLikeSample(product))
 }
 
 function explainError(error: Error): string {

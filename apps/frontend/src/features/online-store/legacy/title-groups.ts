@@ -77,9 +77,7 @@ export function groupByTitle(
     const [title, value] = /^(.+)(?: - |, )(.+)$/.exec(fullTitle)?.slice(1) ?? []
     if (title === undefined || value === undefined) continue
 
-    const members = groups.get(title) ?? []
-    members.push({ name, value: value.trim() })
-    groups.set(title, members)
+    groups.getOrInsert(title, []).push({ name, value: value.trim() })
   }
 
   const listings = new Map<string, StoredListing>()
