@@ -190,6 +190,7 @@ t.test('options that contradict each other are rejected before the shop is asked
 
 t.test('orders --tracking ships only orders that are unchanged, and --dry-run ships none', async t => {
   const { data, writes, output, run } = await startFakeShop(t, {
+    'GET /orders': { data: [], next: null },
     'GET /orders/1': { data: createOrder(1) },
     'GET /orders/2': { data: createOrder(2, { packed: true }) },
     'GET /orders/3': { data: createOrder(3, { packed: true, tracking: { number: 'A3' } }) },
