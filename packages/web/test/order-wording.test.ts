@@ -66,5 +66,5 @@ t.test('an order without a payment says what became of its bank debit', async t 
     describe({ isSlow: true }),
     'Your order was canceled. If your bank still completes the payment, we’ll refund it.',
   )
-  t.match(describe({ hasDebitFailed: true }), /^Your payment didn’t go through\. .* haven’t collected any money\.$/)
+  t.equal(describe({ hasDebitFailed: true }), 'Your payment didn’t go through. You weren’t charged.')
 })

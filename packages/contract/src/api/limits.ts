@@ -1,12 +1,10 @@
 // These limits are separate from the schemas so that the browser can import them without TypeBox.
 
-/** The largest quantity, price, and name that the API accepts. They keep every request and log line small. */
+export * from './storefront-limits.ts'
+
+/** The largest quantity and price that the API accepts. They keep every request and log line small. */
 export const maxQuantity = 1_000_000
 export const maxPrice = 99_999_999
-export const maxNameLength = 255
-
-/** Names have no control characters and no lone surrogates, which UTF-8 can't encode. */
-export const namePattern = `^[^\\p{Cc}\\p{Cs}]{1,${maxNameLength}}$`
 
 /** The maximum length of an idempotency key. Keys are limited because the order log stores them forever. */
 export const maxKeyLength = 255
@@ -29,9 +27,6 @@ export const maxBuyerFieldLength = 320
 
 /** The longest staff note. A hundred of them share one record body. */
 export const maxNoteLength = 2000
-
-/** The longest text that names the items of a withdrawal. A hundred orders share one record body. */
-export const maxWithdrawnItemsLength = 500
 
 /** Limits the page size of a product's history, so that a single request cannot block the leader for long. */
 export const maxChangesPerPage = 1000

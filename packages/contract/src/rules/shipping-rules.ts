@@ -6,7 +6,9 @@ export const euCountries: readonly string[] =
 /**
  * Stripe doesn't collect shipping addresses in these regions (https://docs.stripe.com/api/checkout/sessions/create).
  */
-const unsupportedByStripe = new Set('AS CC CP CQ CU CX DG EA FM HM IC IR KP MH MP NF PW SY UM VI'.split(' '))
+const unsupportedByStripe = /* @__PURE__ */ new Set(
+  /* @__PURE__ */ 'AS CC CP CQ CU CX DG EA FM HM IC IR KP MH MP NF PW SY UM VI'.split(' '),
+)
 
 /** These codes have a name, but stand for a group of countries or for nothing real. */
 const groupCodes = new Set(['EU', 'EZ', 'QO', 'UN', 'XA', 'XB', 'ZZ'])

@@ -1,6 +1,7 @@
 import './polyfills.ts'
 import '../shared/script-errors.ts'
 import { render } from 'preact'
+import { installLiveKeyGuard } from '../shared/live-key-guard.ts'
 import { installClickGuard } from '../shared/ui/click-guard.ts'
 import { installFocusRecovery, keepFocusInView } from '../shared/ui/focus.ts'
 import { App } from './app.tsx'
@@ -15,6 +16,8 @@ import { subscribeToShop } from './state/shop-events.ts'
 import { watchStoreInfo } from './state/store-info.ts'
 import { restoreSavedLanguage } from './ui/language-select.tsx'
 import { handleKeyboardShortcut } from './ui/split-view.tsx'
+
+installLiveKeyGuard()
 
 addEventListener('keydown', handleKeyboardShortcut)
 for (const eventType of ['dragover', 'dragleave', 'drop'] as const) addEventListener(eventType, handleFileDrop)

@@ -1,8 +1,11 @@
 import '../shared/script-errors.ts'
 import { render } from 'preact'
+import { installLiveKeyGuard } from '../shared/live-key-guard.ts'
 import { joinClassroom, subscribeToClassroom, verifyStudentOrders } from './classroom-state.ts'
 import { ProjectorView, signInProjector } from './projector-view.tsx'
 import { StudentView } from './student-view.tsx'
+
+installLiveKeyGuard()
 
 const isProjector = location.pathname.endsWith('/class')
 

@@ -4,7 +4,7 @@ import { language } from './i18n.ts'
 /** By default, `Intl` puts a minus sign before -0, such as -3 × 0, and before anything that rounds to it. */
 const unsignedZero = { signDisplay: 'negative' } as const
 
-const integerFormatter = new Intl.NumberFormat(language, unsignedZero)
+const integerFormatter = /* @__PURE__ */ new Intl.NumberFormat(language, unsignedZero)
 
 export const formatInteger = (number: number): string => integerFormatter.format(Math.round(number))
 

@@ -1,4 +1,4 @@
-import { namePattern } from '@bazaar/contract/api/limits'
+import { namePattern } from '@bazaar/contract/api/storefront-limits'
 import { signal } from '@preact/signals'
 import { t } from '../../shared/i18n.ts'
 import { addToStoreCart, countUnits, readStoredCart } from './cart.ts'

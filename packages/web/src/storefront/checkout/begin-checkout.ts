@@ -70,7 +70,13 @@ export async function beginCheckout(): Promise<void> {
 
   try {
     const body = describeCart()
-    if (cart.value.page !== undefined) await catchUpWithPreviousCheckout()
+
+    // The shop accepts a new checkout next to one whose bank debit has just begun, which would order its items twice.
+    if (cart.value.page !== undefined) {
+      await checkPreviousCheckout(false)
+      if (cart.value.page === undefined) await reloadCart()
+    }
+
     const session = isSameOrder(body, describeCart()) ? await openSession(body) : null
 
     // Never send the customer to pay for anything but what they see. Another tab or a new price can change the cart.
@@ -90,12 +96,6 @@ export async function beginCheckout(): Promise<void> {
   }
 
   checkoutStatus.value = 'none'
-}
-
-/** The shop accepts a new checkout next to one whose bank debit has just begun, which would order its items twice. */
-async function catchUpWithPreviousCheckout(): Promise<void> {
-  await checkPreviousCheckout(false)
-  if (cart.value.page === undefined) await reloadCart()
 }
 
 /**

@@ -1,5 +1,5 @@
 import type { WithdrawalReceipt } from '@bazaar/contract'
-import { maxWithdrawnItemsLength } from '@bazaar/contract/api/limits'
+import { maxWithdrawnItemsLength } from '@bazaar/contract/api/storefront-limits'
 import { sumAmounts } from '@bazaar/contract/rules/money'
 import type { ComponentProps } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'

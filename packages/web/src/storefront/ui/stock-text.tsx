@@ -40,13 +40,7 @@ export function StockLine({ stock }: { stock: StockLevel }) {
   // A cart reserves units for minutes, but a bank debit or a Pay later order for days, so this names no cart or time.
   const { available, inCarts } = stock
   const held = t('{count} reserved', { count: inCarts })
-  if (available <= 0) {
-    return (
-      <>
-        <span class="low">{held}.</span> {t('Items that aren’t paid for go back on sale.')}
-      </>
-    )
-  }
+  if (available <= 0) return <span class="low">{held}</span>
 
   return (
     <>

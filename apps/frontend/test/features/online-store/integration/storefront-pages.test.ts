@@ -90,7 +90,7 @@ t.test('a link selects a variant, and the page says how many are left', async t 
 
   t.match(await readSize('S'), 'Add to cartIn stock')
   t.match(await readSize('M'), 'Add to cartOnly 2 left · 3 reserved')
-  t.match(await readSize('L'), /Reserved for now1 reserved\. Items that aren’t paid for go back on sale\./)
+  t.match(await readSize('L'), /Reserved for now1 reserved(?!\.)/)
   t.match(await readSize('XL'), /€28\.00.*Sold out/)
   t.match(await readSize('unknown'), 'Select Size')
   t.match((await get('/p/shirt?option1=M')).body, 'name="add" value="TS-M"')
