@@ -1,3 +1,4 @@
+import { Tags } from 'aws-cdk-lib'
 import * as dlm from 'aws-cdk-lib/aws-dlm'
 import type * as ec2 from 'aws-cdk-lib/aws-ec2'
 import * as iam from 'aws-cdk-lib/aws-iam'
@@ -31,6 +32,10 @@ export class DailySnapshots extends Construct {
       tagsToAdd: [{ key: 'Name', value: settings.stackName }, stackTag, zoneTag],
     }
 
+    // AWS refuses two policies with the same target, and a replaced instance's policy is deleted after the new one exists.
+    const targetTag = { key: 'bazaar:snapshots', value: `${settings.stackName}/${settings.generation}` }
+    Tags.of(instance).add(targetTag.key, targetTag.value)
+
     // Each instance gets its own policy. With a shared one, a rollback would ask for the lost instance's zone.
     new dlm.CfnLifecyclePolicy(this, withGenerationSuffix('Policy', settings), {
       description: `Daily snapshots of the orders of ${settings.stackName}`,
@@ -39,7 +44,7 @@ export class DailySnapshots extends Construct {
       policyDetails: {
         policyType: 'EBS_SNAPSHOT_MANAGEMENT',
         resourceTypes: ['INSTANCE'],
-        targetTags: [stackTag],
+        targetTags: [targetTag],
         parameters: { excludeBootVolume: true },
         schedules: [schedule],
       },

@@ -401,6 +401,7 @@ t.test(
     for (const volume of [{}, { dataVolume: 'vol-0123456789abcdef0', zone: 'us-east-1b' }]) {
       const template = getTemplate({ domain: 'shop.example', stack: 'Toys', ...volume })
       const stackTag = { Key: 'bazaar:stack', Value: 'Toys' }
+      const targetTag = { Key: 'bazaar:snapshots', Value: 'Toys/1' }
       const zone = { 'Fn::GetAtt': [getLogicalId(template, 'AWS::EC2::Instance'), 'AvailabilityZone'] }
       const schedule = {
         Name: 'Daily',
@@ -413,12 +414,15 @@ t.test(
         ExecutionRoleArn: { 'Fn::GetAtt': [getLogicalId(template, 'AWS::IAM::Role'), 'Arn'] },
         PolicyDetails: {
           ResourceTypes: ['INSTANCE'],
-          TargetTags: [stackTag],
+          TargetTags: [targetTag],
           Parameters: { ExcludeBootVolume: true },
           Schedules: [schedule],
         },
       })
-      t.match(JSON.stringify(getOnlyResource(template, 'AWS::EC2::Instance').Properties.Tags), JSON.stringify(stackTag))
+      t.match(
+        JSON.stringify(getOnlyResource(template, 'AWS::EC2::Instance').Properties.Tags),
+        JSON.stringify(targetTag),
+      )
       t.match(
         JSON.stringify(getOnlyResource(template, 'AWS::IAM::Role')),
         /"dlm\.amazonaws\.com".*:policy\/service-role\/AWSDataLifecycleManagerServiceRole"/,
@@ -426,6 +430,12 @@ t.test(
     }
   },
 )
+
+t.test("a replaced instance's snapshot policy has another target than the one that it replaces", async t => {
+  const template = getTemplate({ domain: 'shop.example' }, { generation: 2 })
+  const { TargetTags } = getOnlyResource(template, 'AWS::DLM::LifecyclePolicy').Properties.PolicyDetails
+  t.strictSame(TargetTags, [{ Key: 'bazaar:snapshots', Value: 'Bazaar/2' }])
+})
 
 t.test('a stack without daily snapshots needs no role, and says why it has none', async t => {
   const domain = 'shop.example'
