@@ -34,8 +34,18 @@ t.test("cdk deploy stops and names the cause whenever it can't read the last dep
     t.match((await synthesize()).errors, cause)
   }
 
+  createAccount()
   t.match((await synthesize({ hasCredentials: false })).errors, /^the CDK found no working AWS credentials: run aws /)
   t.equal((await synthesize({ hasCredentials: false, isDeploying: false })).errors, '')
+})
+
+t.test('cdk deploy says why the CDK found no credentials', async t => {
+  const expired = Object.assign(new Error('Token is expired'), { name: 'CredentialsProviderError' })
+  createAccount().responses.DescribeSecurityGroups = expired
+  t.match(
+    (await synthesize({ hasCredentials: false })).errors,
+    /^no credentials \(Token is expired\): .* aws sso login$/,
+  )
 })
 
 t.test('cdk deploy explains a denial as bazaar deploy does, whichever request is denied', async t => {

@@ -24,10 +24,12 @@ export interface ResolvedStack {
 /** Doesn't throw, because `cdk destroy` needs a stack even if the last deployment can't be read. */
 export async function lookUpStack(
   { stackName, environment }: Pick<StackSettings, 'stackName' | 'environment'>,
+  region: string | undefined,
   launcher: Launcher | null,
 ): Promise<StackLookup> {
   let aws: AwsClient
   try {
+    if (environment === null) throw await explainMissingAccount(region, launcher)
     aws = await connectToAccount(environment, launcher)
   } catch (error) {
     return { state: 'no access', aws: null, deployed: {}, cause: error as Error }
@@ -40,15 +42,23 @@ export async function lookUpStack(
   }
 }
 
-/** Throws unless this process can reach the account. */
-async function connectToAccount(
-  environment: StackSettings['environment'],
-  launcher: Launcher | null,
-): Promise<AwsClient> {
-  if (environment === null) {
-    throw new Error('the CDK found no working AWS credentials: run aws configure or aws login, or set AWS_PROFILE')
+/** The CDK doesn't tell the app why it found no account, so a deployment signs in once more to get the reason. */
+async function explainMissingAccount(region: string | undefined, launcher: Launcher | null): Promise<Error> {
+  if (launcher?.isDeploying) {
+    const { AwsClient } = await import('./aws-client.ts')
+    const aws = await AwsClient.forRegion(region, launcher.connection)
+    const found = await aws.getAccountId().catch((error: Error) => error)
+    if (found instanceof Error) return explainAwsError(found, aws.region)
   }
 
+  return new Error('the CDK found no working AWS credentials: run aws configure or aws login, or set AWS_PROFILE')
+}
+
+/** Throws unless this process can reach the account. */
+async function connectToAccount(
+  environment: NonNullable<StackSettings['environment']>,
+  launcher: Launcher | null,
+): Promise<AwsClient> {
   const { AwsClient } = await import('./aws-client.ts')
   const aws = await AwsClient.forRegion(environment.region, launcher?.connection)
   const found = await aws.getAccountId().catch((error: Error) => error)
