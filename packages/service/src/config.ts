@@ -70,5 +70,5 @@ export async function runMain(main: () => Promise<void>): Promise<void> {
   }
 }
 
-/** Whether the environment says how to use TLS with PostgreSQL. node-postgres then follows it, as psql does. */
-export const hasSslModeVariable = (): boolean => Boolean(process.env.PGSSLMODE)
+/** How the environment says to use TLS with PostgreSQL. As in psql, it applies to a URL without `sslmode`. */
+export const getSslModeVariable = (): string | undefined => process.env.PGSSLMODE

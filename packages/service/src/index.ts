@@ -1,6 +1,6 @@
 export { type CallRoute, CallServer, PacedRead } from './call-server.ts'
 export { setStallTimeout } from './client-limits.ts'
-export { ConfigError, commonEnvSchema, hasSslModeVariable, readConfig, readSettingsFromEnv, runMain } from './config.ts'
+export { ConfigError, commonEnvSchema, getSslModeVariable, readConfig, readSettingsFromEnv, runMain } from './config.ts'
 export { CorruptFileError, DurableJSONFile, isDiskFull } from './durable-file.ts'
 export { closeAfterResponse } from './http-server.ts'
 export { createLogger, logStart } from './logger.ts'

@@ -1,7 +1,7 @@
 import { isIP, type Socket } from 'node:net'
 import tls from 'node:tls'
 import { isPrivateAddress } from '@bazaar/client/address-guard'
-import { hasSslModeVariable } from '@bazaar/service'
+import { getSslModeVariable } from '@bazaar/service'
 import pg from 'pg'
 
 /**
@@ -17,30 +17,37 @@ const tlsRefusalPattern = /does not support SSL|error establishing an SSL|before
 const rejectedConnectionCode = '28000'
 
 /**
- * Connects to one server. If nothing says whether to use TLS, it encrypts if the server can, and like psql, doesn't
- * check the certificate. See `connectClient` for `hurry`.
+ * Connects to one server. With `sslmode=prefer`, or if nothing says whether to use TLS, it encrypts if the server can,
+ * and like psql, doesn't check the certificate. See `connectClient` for `hurry`.
  */
 export async function openConnection(url: string, config: pg.ClientConfig, hurry: Promise<void>): Promise<pg.Client> {
-  const client = createClient(url, config)
-  if (!isTlsUndecided(url, client)) return connectClient(client, hurry)
+  const connect = (url: string): Promise<pg.Client> => connectClient(createClient(url, config), hurry)
+  if (!prefersTls(url, config)) return connect(url)
 
+  // `uselibpqcompat` keeps node-postgres from taking `prefer` for `verify-full`. It never falls back by itself.
+  const withMode = (mode: string): string => `${url}${url.includes('?') ? '&' : '?'}uselibpqcompat=true&sslmode=${mode}`
   try {
-    return await connectClient(createClient(url, { ...config, ssl: { rejectUnauthorized: false } }), hurry)
+    return await connect(withMode('prefer'))
   } catch (error) {
     // Other errors are final, so that a timeout or a wrong password never leads to a plain connection.
     if (!tlsRefusalPattern.test((error as Error).message) && !isRejected(error)) throw error
 
-    return connectClient(client, hurry).catch(plainError => {
+    return connect(withMode('disable')).catch(plainError => {
       // A server that requires TLS rejects the plain connection too, which would hide the real reason.
       throw isRejected(error) && isRejected(plainError) ? error : plainError
     })
   }
 }
 
-function isTlsUndecided(url: string, client: pg.Client): boolean {
-  const { sslmode, ssl } = readParameters(url)
-  const isSocket = client.host.startsWith('/')
-  return !isSocket && !client.ssl && !sslmode && ssl === undefined && !hasSslModeVariable()
+function prefersTls(url: string, config: pg.ClientConfig): boolean {
+  const { sslmode, ssl, sslrootcert } = readParameters(url)
+  if (!sslmode && ssl !== undefined) return false
+
+  const mode = sslmode || getSslModeVariable()
+  if (mode) return mode === 'prefer' && sslrootcert !== 'system'
+
+  const client = createClient(url, config)
+  return !client.host.startsWith('/') && !client.ssl
 }
 
 function isRejected(error: unknown): boolean {

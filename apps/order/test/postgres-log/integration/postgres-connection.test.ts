@@ -86,10 +86,13 @@ t.test('a URL without sslmode is encrypted, unless something else chooses a mode
   await assertOutcomes(t, {}, [
     ['127.0.0.1', 'application_name=shop', 'encrypted'],
     ['localhost', 'sslmode=', 'encrypted'],
+    ['localhost', 'sslmode=prefer', 'encrypted'],
+    ['localhost', 'sslmode=prefer&sslrootcert=system', untrusted],
     ['127.0.0.1', 'sslmode=disable', 'plain'],
     ['127.0.0.1', 'ssl=0', 'plain'],
   ])
   await assertOutcomes(t, { PGSSLMODE: 'disable' }, [['127.0.0.1', 'application_name=shop', 'plain']])
+  await assertOutcomes(t, { PGSSLMODE: 'prefer' }, [['localhost', 'application_name=shop', 'encrypted']])
   await assertOutcomes(t, { PGSSLMODE: 'verify-full' }, [['localhost', 'application_name=shop', untrusted]])
 })
 
@@ -97,9 +100,12 @@ for (const [name, value] of [
   ['ssl', 'off'],
   ['ssl_ecdh_curve', 'secp256k1'],
 ] as const) {
-  t.test(`with ${name} = ${value}, only a URL without sslmode connects without TLS`, { skip }, async t => {
+  t.test(`with ${name} = ${value}, only a URL that prefers TLS connects without it`, { skip }, async t => {
     await changeSetting(t, name, value)
-    await assertOutcomes(t, {}, [['127.0.0.1', 'application_name=shop', 'plain']])
+    await assertOutcomes(t, {}, [
+      ['127.0.0.1', 'application_name=shop', 'plain'],
+      ['127.0.0.1', 'sslmode=prefer', 'plain'],
+    ])
     await t.rejects(PostgresSession.open(`${server.url}?sslmode=no-verify`, 'test'))
   })
 }
@@ -123,7 +129,7 @@ t.test('only a rule against TLS leads to a plain connection, and a wrong passwor
   await t.rejects(PostgresSession.open(`${server.url}?user=unknown`, 'test'), { message: /"unknown" does not exist/ })
 })
 
-t.test('with a root certificate file, only verify-ca skips the host name', { skip }, t =>
+t.test('with a root certificate file, only verify-ca and prefer skip the host name', { skip }, t =>
   assertOutcomes(t, {}, [
     ['127.0.0.1', `sslmode=verify-ca&sslrootcert=${files.cert}`, 'encrypted'],
     ['localhost', `sslmode=verify-ca&sslrootcert=${files.otherCert}`, untrusted],
@@ -131,7 +137,7 @@ t.test('with a root certificate file, only verify-ca skips the host name', { ski
     ['127.0.0.1', `sslmode=verify-full&sslrootcert=${files.cert}`, wrongName],
     ['127.0.0.1', `sslmode=verify-ca&sslmode=verify-full&sslrootcert=${files.cert}`, wrongName],
     ['127.0.0.1', `sslmode=require&sslrootcert=${files.cert}`, wrongName],
-    ['127.0.0.1', `sslmode=prefer&sslrootcert=${files.cert}`, wrongName],
+    ['127.0.0.1', `sslmode=prefer&sslrootcert=${files.cert}`, 'encrypted'],
     ['127.0.0.1', `sslrootcert=${files.cert}`, wrongName],
     ['localhost', 'sslmode=require', untrusted],
     ['127.0.0.1', 'sslmode=no-verify', 'encrypted'],
