@@ -21,7 +21,7 @@ jobs:
         - /tmp # Podman's storage is here, and it can't be on the container's own overlayfs.
     timeout-minutes: 120
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # the test of upgrades begins with an earlier commit
       # The runner owns the checkout. The setting is system-wide because some tests have their own HOME.
@@ -37,8 +37,8 @@ jobs:
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v6
-      - uses: actions/setup-node@v6
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
       - name: Start the shop, order, and stop it

@@ -16,7 +16,7 @@ jobs:
         - /tmp
     timeout-minutes: 360
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # the tests of upgrades begin with earlier commits
       # The runner owns the checkout. The setting is system-wide because some tests have their own HOME.
