@@ -19,7 +19,7 @@ async function assertAccessible(t: Test, screen: string): Promise<void> {
   t.strictSame(await findAccessibilityViolations(page), [], `${screen} is accessible`)
 }
 
-async function chooseFile(text: string): Promise<void> {
+async function chooseFile(text: string | Buffer): Promise<void> {
   await page.evaluate("location.hash = 'import'")
   await page
     .getByLabel('Choose a file')
@@ -30,6 +30,17 @@ t.test('the review warns of an unused column that may hide products', async t =>
   await chooseFile('Name,Price,Quantity,Widoczny\nMug,2,1,Tak\nCup,2,1,Nie')
   await waitForHeading('Review import')
   t.match(await page.locator('.alert').first().textContent(), /^Check how the file is read.*"Widoczny"/)
+})
+
+t.test('another encoding can be chosen, also after one that the file cannot have', async t => {
+  await chooseFile(Buffer.from('Name,Price,Quantity\nCr\x8fme br\x9el\x8ee,2,1', 'latin1'))
+  await page.getByLabel('Encoding').selectOption('utf-8')
+  await waitForHeading('This file can’t be imported yet')
+
+  await page.getByLabel('Encoding').selectOption('macintosh')
+  await page.getByText('If "Crème brûlée" looks wrong, choose another encoding.').waitFor()
+  await page.getByRole('row', { name: 'Crème brûlée' }).waitFor()
+  await assertAccessible(t, 'the choice')
 })
 
 t.test('an option that was turned off stays off on the way back, until a file is chosen', async t => {

@@ -53,7 +53,7 @@ t.test('a file with only SKUs and quantities corrects the stock, however it was 
           'counted: "Mug" 5 → 7, "Cap" 4 → 0',
           'not in the shop, and skipped because the file has no prices: "NEW"',
         ],
-        notes: kind.startsWith('UTF-16') ? ['read as utf-16'] : [],
+        notes: [],
         errors: [],
       },
       kind,

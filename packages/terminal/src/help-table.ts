@@ -11,7 +11,7 @@ export type OptionGroups = Readonly<Record<string, readonly string[]>>
 
 /** The groups for the commands that take the shop's settings. */
 export const shopOptionGroups: OptionGroups = {
-  'Products and sales': ['products', 'column', 'stock', 'restock', 'currency', 'timeZone'],
+  'Products and sales': ['products', 'column', 'encoding', 'stock', 'restock', 'currency', 'timeZone'],
   'Network and access': ['port', 'host', 'publicUrl', 'tlsCert', 'tlsKey', 'trustProxy', 'cors', 'orders', 'rateLimit'],
   'Storage and processes': ['backupTo', 'database', 'replicas', 'catalogs', 'cache', 'logs', 'logLevel'],
   Cluster: ['machines', 'machine', 'clusterKey'],

@@ -109,7 +109,7 @@ t.test("a listing's variants share a preview row, with their new stock and each 
 t.test('an upload opens its preview, and an invalid row holds up no other', async t => {
   const file = await upload('Name,Price,Quantity', 'HAT,ask us,2', 'CAP,12.50,4')
   t.strictSame([file.products, file.invalidRowCount], [[cap], 1])
-  t.strictSame([currentUpload.value.fileName, location.hash], ['winter.csv', '#import/file'])
+  t.strictSame([currentUpload.value.file.name, location.hash], ['winter.csv', '#import/file'])
 })
 
 t.test("a sale price applies from its first day in the shop's time zone", async t => {

@@ -10,7 +10,7 @@ const selectBuyers = () => getBuyerSelection({ key: 'FRI', title: 'Friday' } as 
 const readChoices = () => ({
   skus: selectBuyers().skus,
   toShip: [...selectedNumbers.value],
-  fileName: currentUpload.value?.fileName,
+  fileName: currentUpload.value?.file.name,
   shouldRemoveSamples: keptOptions.value.shouldRemoveSamples,
 })
 
@@ -18,7 +18,7 @@ t.test("signing out clears the choices of the buyers' screen, Ship and the impor
   saveAccessToken('first')
   selectBuyers().setVariant('FRI', false)
   setSelected([4], true)
-  currentUpload.value = { fileName: 'stock.csv', contents: new Error('Unread'), overrides: new Map() }
+  currentUpload.value = { file: new File([], 'stock.csv'), contents: new Error('Unread'), overrides: new Map() }
   keptOptions.value = { shouldDownloadImages: true, shouldRemoveSamples: false }
 
   saveAccessToken('renewed')

@@ -1,5 +1,5 @@
 import { resolve } from 'node:path'
-import { BazaarError, dayMs, maxQuantity, toLocalDate } from '@bazaar/contract'
+import { BazaarError, dayMs, maxQuantity, shopSettings, toLocalDate } from '@bazaar/contract'
 import {
   type ExportTarget,
   estimateDaysOfStock,
@@ -53,6 +53,7 @@ export const productsCommand = defineCommand({
       'the starting quantity of each new SKU that has none in the file; by default, they are sold out',
     ),
     column: columnOption,
+    encoding: stringOption('NAME', shopSettings.encoding.help),
     for: stringOption(
       'TARGET',
       `with export: the app that will read the file: ${exportTargets.join(', ')}`,

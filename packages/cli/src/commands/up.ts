@@ -9,7 +9,7 @@ import {
   toLocalDate,
 } from '@bazaar/contract'
 import { isClassroomShop, readKeyPairOrSaved } from '@bazaar/data-directory'
-import type { ProductFile, ReadProductsOptions, SkippedProduct } from '@bazaar/products'
+import type { ProductFile, SkippedProduct } from '@bazaar/products'
 import {
   type ArgumentValues,
   booleanOption,
@@ -26,7 +26,13 @@ import {
   terminationSignals,
   validateReplicaCount,
 } from '@bazaar/terminal'
-import { columnOption, loadColumnMappings, parseColumnOptions, saveColumnMappings } from '../products/product-file.ts'
+import {
+  columnOption,
+  loadColumnMappings,
+  type ProductFileOptions,
+  parseColumnOptions,
+  saveColumnMappings,
+} from '../products/product-file.ts'
 import { checkBackupOption } from '../startup/backup-option.ts'
 import { printStartupBanner } from '../startup/banner.ts'
 import { isDetached, rotateDetachedLog, startDetached } from '../startup/detach.ts'
@@ -92,6 +98,7 @@ export const upCommand = defineCommand({
     const columnOverrides = parseColumnOptions(args.column)
     const hasStartingStock = args.stock !== undefined || options.isClassroom
     const productFile = await loadSeedProducts(options.products, hasStartingStock, {
+      encoding: options.encoding,
       overrides: columnOverrides,
       savedMappings: await loadColumnMappings(options.data),
       // The shop isn't running yet, so it can't be asked for a time zone that was chosen later.
@@ -156,7 +163,7 @@ function assertClassroomDirectory(dataDirectory: string): void {
 async function loadSeedProducts(
   source: string,
   hasStartingStock: boolean,
-  options: ReadProductsOptions,
+  options: ProductFileOptions,
 ): Promise<(Pick<ProductFile, 'products' | 'skippedProducts' | 'notes'> & { digest?: string }) | null> {
   if (source === '') return null
   if (source === 'none') return { products: [], skippedProducts: [], notes: [] }

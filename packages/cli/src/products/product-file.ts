@@ -6,6 +6,7 @@ import {
   type ColumnRole,
   columnRoles,
   mergeColumnMappings,
+  type OpenFileOptions,
   openProductFile,
   type ProductFile,
   type ReadProductsOptions,
@@ -17,6 +18,8 @@ import { CommandLineError, readLimitedInput } from '@bazaar/terminal'
 const maxFileBytes = 128 * 1024 * 1024
 
 const roleNames = Object.keys(columnRoles) as ColumnRole[]
+
+export type ProductFileOptions = ReadProductsOptions & OpenFileOptions
 
 export const columnOption = {
   type: 'string',
@@ -54,7 +57,7 @@ export async function saveColumnMappings(dataDirectory: string, overrides: Colum
 }
 
 /** Reads a product file. If it's invalid, throws a `ClusterError` (`PRODUCTS_UNREADABLE`) that lists the problems. */
-export async function readProductFile(path: string, options: ReadProductsOptions = {}): Promise<ProductFile> {
+export async function readProductFile(path: string, options: ProductFileOptions = {}): Promise<ProductFile> {
   return parseProductFile(await readProductBytes(path), path, options)
 }
 
@@ -65,10 +68,15 @@ export function readProductBytes(path: string): Promise<Buffer> {
 export async function parseProductFile(
   bytes: Uint8Array,
   path: string,
-  options: ReadProductsOptions,
+  options: ProductFileOptions,
 ): Promise<ProductFile> {
   try {
-    return readProducts(await openProductFile(bytes, path, options.decimals), options)
+    const opened = await openProductFile(bytes, path, options)
+    const file = readProducts(opened, options)
+    const advice =
+      file.encodingSample === null ? '' : `; if ${file.encodingSample} looks wrong, pass another --encoding`
+    if (opened.encoding !== 'utf-8') file.notes.push(`read as ${opened.encoding}${advice}`)
+    return file
   } catch (error) {
     return throwUnreadable(path, error as Error)
   }

@@ -2,8 +2,8 @@ import { fork } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { once } from 'node:events'
 import { ClusterError } from '@bazaar/cluster'
-import type { FileColumn, ProductFile, ReadProductsOptions } from '@bazaar/products'
-import { parseProductFile, readProductBytes } from '../products/product-file.ts'
+import type { FileColumn, ProductFile } from '@bazaar/products'
+import { type ProductFileOptions, parseProductFile, readProductBytes } from '../products/product-file.ts'
 
 interface SeedFile extends Pick<ProductFile, 'products' | 'skippedProducts' | 'notes'> {
   hasListings: boolean
@@ -13,13 +13,13 @@ interface SeedFile extends Pick<ProductFile, 'products' | 'skippedProducts' | 'n
 interface ReadRequest {
   bytes: Uint8Array
   path: string
-  options: ReadProductsOptions
+  options: ProductFileOptions
 }
 
 type ReadResult = SeedFile | { problem: string }
 
 /** Reads the file of `up --products`. A child process parses it, because the supervisor's heap is too small. */
-export async function readSeedFile(path: string, options: ReadProductsOptions): Promise<SeedFile> {
+export async function readSeedFile(path: string, options: ProductFileOptions): Promise<SeedFile> {
   // The path may name a pipe that only this process has.
   const request: ReadRequest = { bytes: await readProductBytes(path), path, options }
 

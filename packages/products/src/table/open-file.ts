@@ -39,8 +39,22 @@ interface SheetSize {
   outermostCell: string
 }
 
-/** Opens an Excel, CSV or JSON file of products. `decimals` is the number of decimals in the shop's currency. */
-export async function openProductFile(bytes: Uint8Array, fileName: string, decimals = 2): Promise<OpenedFile> {
+export interface OpenFileOptions {
+  /** How many decimals the shop's currency has. Defaults to 2. */
+  decimals?: number
+  /** The encoding of a text file, such as `windows-1257`. It's guessed if this is missing or empty. */
+  encoding?: string | undefined
+}
+
+/** A text file isn't valid in the encoding that was guessed or chosen. */
+export class EncodingError extends Error {}
+
+/** Opens an Excel, CSV or JSON file of products. */
+export async function openProductFile(
+  bytes: Uint8Array,
+  fileName: string,
+  { decimals = 2, encoding: chosenEncoding }: OpenFileOptions = {},
+): Promise<OpenedFile> {
   const signature = String.fromCharCode(...bytes.subarray(0, 4))
   if (signature === zipSignature) {
     return { sheets: await readWorkbookSheets(bytes, decimals), json: null, encoding: 'utf-8' }
@@ -48,7 +62,7 @@ export async function openProductFile(bytes: Uint8Array, fileName: string, decim
   if (signature === xlsSignature)
     throw new Error(phrase('the file is in the old Excel format (.xls); save it as .xlsx'))
 
-  const { text, encoding } = await readText(bytes)
+  const { text, encoding } = await readText(bytes, chosenEncoding || undefined)
   if (text.trim() === '') throw new Error(phrase('the file is empty'))
 
   const isJson = /\.json$/i.test(fileName) || /^\s*[[{]/.test(text)
@@ -66,15 +80,23 @@ function parseJson(text: string): unknown {
   }
 }
 
-async function readText(bytes: Uint8Array): Promise<DecodedText> {
-  const { decodeText } = await import('./decode-text.ts').catch(cause => {
+async function readText(bytes: Uint8Array, encoding: string | undefined): Promise<DecodedText> {
+  const { decodeText, isKnownEncoding } = await import('./decode-text.ts').catch(cause => {
     throw new Error(phrase("the file reader didn't load; check your connection, and reload the page"), { cause })
   })
 
+  if (encoding !== undefined && !isKnownEncoding(encoding)) {
+    throw new EncodingError(
+      phrase('{encoding} is not an encoding; use a name such as windows-1250 or macintosh', { encoding }),
+    )
+  }
+
   try {
-    return decodeText(bytes)
+    return decodeText(bytes, encoding)
   } catch (cause) {
-    throw new Error(phrase('the file has unreadable characters; save it as UTF-8 ("CSV UTF-8" in Excel)'), { cause })
+    throw new EncodingError(phrase('the file has unreadable characters; save it as UTF-8 ("CSV UTF-8" in Excel)'), {
+      cause,
+    })
   }
 }
 
