@@ -1,4 +1,10 @@
-import { CoalescedCall, type Product, type ProductPageOptions, type StaffProduct } from '@bazaar/contract'
+import {
+  CoalescedCall,
+  type Product,
+  type ProductPageOptions,
+  type StaffProduct,
+  toPublicProduct,
+} from '@bazaar/contract'
 import type { CatalogGate } from './catalog-gate.ts'
 import { ProductState } from './seen-products.ts'
 
@@ -60,7 +66,8 @@ export class ProductLists {
       )
 
       // Inactive products must not be cached. Passing null evicts them.
-      for (const { onShelf: _, sku: __, ...product } of data) {
+      for (const listed of data) {
+        const product = toPublicProduct(listed.name, { ...listed, balance: listed.quantity })
         this.#cache.raiseMinIndex(product.name, index, page.offSale ? null : new ProductState(product, index))
       }
 

@@ -2,6 +2,7 @@ import Type, { type Static } from 'typebox'
 import type { ErrorBody } from '../api/errors.ts'
 import { Name, strictObject } from '../api/fields.ts'
 import { defaultOrdersPerPage } from '../api/order-api.ts'
+import type { PublicAttributes } from '../api/product-attributes.ts'
 import { maxCommandsPerRequest, type OrderQuery } from './commands.ts'
 import { splitLines } from './log-line.ts'
 
@@ -26,13 +27,11 @@ export interface ReadResult<T> extends ListingPosition {
 }
 
 /** A line of a catalog's `GET /changes`. No price means the product is inactive. No name means a heartbeat. */
-export interface CatalogChange extends ListingPosition {
+export interface CatalogChange extends ListingPosition, PublicAttributes {
   index: number
   name?: string
-  title?: string
   price?: number
   quantity?: number
-  perCustomer?: number
   /** In a heartbeat, the log index of the last count that found no difference. Such a count has no line of its own. */
   countIndex?: number
 }

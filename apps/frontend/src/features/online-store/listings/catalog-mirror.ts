@@ -4,6 +4,7 @@ import {
   CoalescedCall,
   type Command,
   type CommandSuccess,
+  type EveryPublicAttribute,
   type Product,
 } from '@bazaar/contract'
 import type { CatalogPool } from '../../../products/catalog-pool.ts'
@@ -11,12 +12,10 @@ import type { ChangeFeedListener } from '../../../products/change-feed.ts'
 
 const productCommandTypes = new Set<Command['type']>(['product', 'put', 'withdraw', 'stock'])
 
-export interface MirroredProduct {
+export interface MirroredProduct extends Readonly<EveryPublicAttribute<undefined>> {
   readonly name: string
-  readonly title: string | undefined
   readonly price: number
   readonly quantity: number
-  readonly perCustomer: number | undefined
   readonly isActive: boolean
   /** The log index that this state is from. */
   readonly index: number

@@ -1,4 +1,10 @@
-import { type CatalogChange, normalizeProductName, recordPaths, rethrowUnexpected } from '@bazaar/contract'
+import {
+  type CatalogChange,
+  normalizeProductName,
+  recordPaths,
+  rethrowUnexpected,
+  toPublicProduct,
+} from '@bazaar/contract'
 import type { Drafts } from '../../../products/drafts.ts'
 import type { SharedState } from '../../../records/shared-state.ts'
 import { hashProductName } from '../storage/store-records.ts'
@@ -52,8 +58,7 @@ export class DraftSkus implements Drafts {
       if (this.#withdrawn.has(name)) {
         changes.push({ index, name })
       } else if (product !== undefined) {
-        const { title, price, quantity, perCustomer } = product
-        changes.push({ index, name, title, price, quantity, perCustomer })
+        changes.push({ index, ...toPublicProduct(name, { ...product, balance: product.quantity }) })
       }
     }
 
