@@ -6,7 +6,10 @@ import { TimedResponse } from './request-durations.ts'
 /** With this many pipelined requests queued on all connections together, the server throttles its reading. */
 const throttleThreshold = 128
 
-/** How many pipelined requests may queue in total. The read that starts the throttling can hold 2,500. */
+/**
+ * How many pipelined requests may queue in total. This is far above `throttleThreshold`, because a single read from a
+ * socket can bring 2,500 requests before the throttling starts.
+ */
 const maxQueuedTotal = 4096
 
 /** How long a client may stop reading a large response before it is disconnected, to free the response's memory. */

@@ -51,7 +51,10 @@ export class LogTail {
     closeSync(this.#fd)
   }
 
-  /** Reads to the end of the open file. If the file was emptied, the unread end of its copy comes first. */
+  /**
+   * Reads to the end of the open file. Rotation copies the log to `PATH.1` and empties it, so after a rotation, the
+   * lines that weren't read yet come from that copy.
+   */
   #readOpenFile(): Buffer {
     const { size } = fstatSync(this.#fd)
     const wasEmptied = size < this.#offset

@@ -50,7 +50,7 @@ export function choosePrimary<Primary extends PrimaryState>(primaries: readonly 
 
   const tied = others.filter(other => isUnusedCopy(newest, other))
 
-  // An old primary shows that it's stalled only once something is written to it.
+  // A primary that was replaced waits forever for its standby to confirm a commit. Only a test write reveals that.
   const untested = [newest, ...tied].find(primary => primary.commits === 'untested' && mayBeReplaced(primary))
   if (untested !== undefined) return { kind: 'test', primary: untested }
   if (tied.length > 0) return { kind: 'undecided' }

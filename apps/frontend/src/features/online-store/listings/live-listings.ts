@@ -12,7 +12,8 @@ export interface LiveListingsDeps {
 }
 
 /**
- * Keeps `PublicListings` up to date. Changes are only noted, and the next request that reads works them in once.
+ * Keeps `PublicListings` up to date. A change to a SKU or a cart is only noted when it happens. The next request for
+ * the listings applies all noted changes at once.
  *
  * A sale updates the totals of only one listing. Listings are sorted again when one sells out or comes back in stock.
  * The responses to stock polls, searches, and the full product list are reused until something changes.

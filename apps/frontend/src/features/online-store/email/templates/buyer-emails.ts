@@ -152,7 +152,10 @@ function introduce(context: Context): Block[] {
   return [opening, { type: 'paragraph', text: reminder }]
 }
 
-/** The receipt must repeat the buyer's statement. It lists all of them, so two in quick succession lose nothing. */
+/**
+ * The receipt for a withdrawal must repeat what the buyer withdrew from. Two withdrawals in quick succession may get
+ * only one email, so each receipt lists all of the order's withdrawals.
+ */
 function listWithdrawnItems({ order: { payment }, record, language, timeZone, wording }: Context): Block[] {
   if (payment.withdrawals === undefined) return []
 
