@@ -8,12 +8,12 @@ import {
   readlinkSync,
   realpathSync,
   renameSync,
-  rmSync,
   statSync,
   symlinkSync,
   writeFileSync,
 } from 'node:fs'
 import { type AddressInfo, connect, createServer } from 'node:net'
+import { getPriority } from 'node:os'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream'
 import { OrderClient } from '@bazaar/client'
@@ -38,6 +38,7 @@ const timeZone = `Etc/GMT${hoursToAfternoon > 0 ? '-' : '+'}${Math.abs(hoursToAf
 Object.assign(shop.environment, { BAZAAR_REPLICAS: '1', BAZAAR_TIME_ZONE: timeZone })
 
 const getStatus = async (): Promise<BackupStatus> => (await shop.request('GET', '/backups')).data
+const listBackups = (directory: string) => readdirSync(directory).filter(name => !name.endsWith('.changes'))
 const listAlerts = async (): Promise<Alert[]> => (await shop.request('GET', '/alerts')).data
 
 function waitUntilIdle(): Promise<BackupStatus['destinations']> {
@@ -59,6 +60,15 @@ function findWorkers(): number[] {
   }
 
   return readdirSync('/proc').filter(isWorker).map(Number)
+}
+
+/** Only the process that sends changes keeps the normal priority. */
+function isFullBackup(pid: number): boolean {
+  try {
+    return getPriority(pid) > getPriority()
+  } catch {
+    return false
+  }
 }
 
 t.test('up rejects a --backup-to that cannot work', async t => {
@@ -96,7 +106,7 @@ t.test(
     assertShape(t, await waitForBackup(), { isOnDataDisk: true, lastError: null, backups: { length: 1 } })
 
     // Mounting takes root, so a link leads to the other disk.
-    rmSync(mountPoint, { recursive: true })
+    renameSync(mountPoint, `${mountPoint}-old`)
     symlinkSync(createTempDirectory({ parent: otherDisk }), mountPoint)
     await ownShop.request('POST', '/backups/run')
     t.hasStrict(await waitForBackup(), { isOnDataDisk: false, lastError: null })
@@ -117,7 +127,7 @@ t.test('a shop backs up by itself', { skip: s3SkipReason }, async t => {
 
   const endpoint = `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`
   const bucket = { ...s3.settings, endpoint, prefix: 'shop' }
-  const listBucket = () => readdirSync(join(s3.bucketDirectory, 'shop'))
+  const listBucket = () => listBackups(join(s3.bucketDirectory, 'shop'))
   shop.environment.AWS_ENDPOINT_URL_S3 = endpoint
 
   await t.test('--backup-to gets a backup at once, and no second one after a restart', async t => {
@@ -125,11 +135,12 @@ t.test('a shop backs up by itself', { skip: s3SkipReason }, async t => {
     await shop.up('--backup-to', 'disk/backups')
     const [first] = await waitUntilIdle()
     assertShape(t, first, { source: 'option', location: /disk\/backups$/, lastError: null, lastSuccessAt: String })
-    t.strictSame(readdirSync(backupDirectory), [first?.backups[0]?.name])
+    t.strictSame(listBackups(backupDirectory), [first?.backups[0]?.name])
     t.equal(new Date(first?.nextAt ?? '').toLocaleTimeString('en-GB', { timeZone }), '03:00:00')
 
     await shop.runOrThrow('kill', 'frontend-1')
-    t.strictSame(await waitFor('the frontend to restart', () => waitUntilIdle().catch(() => null)), [first])
+    const [later] = await waitFor('the frontend to restart', () => waitUntilIdle().catch(() => null))
+    t.strictSame({ ...later, lagSeconds: 0 }, { ...first, lagSeconds: 0 })
   })
 
   await t.test('a bucket is saved only if it works, and its secret is never shown', async t => {
@@ -161,15 +172,13 @@ t.test('a shop backs up by itself', { skip: s3SkipReason }, async t => {
 
   await t.test('after kill -9, no worker stays behind, and the backup is made again', async t => {
     isStalled = true
-    const connected = once(proxy, 'connection')
     await shop.request('POST', '/backups/run')
-    await connected
-    const [worker] = findWorkers()
-    t.ok(worker)
+    await waitFor('the backup to start', () => findWorkers().some(isFullBackup))
+    const workers = findWorkers()
 
     isStalled = false
     await shop.runOrThrow('kill', 'frontend-1')
-    await waitFor('the worker to end', () => !findWorkers().includes(worker as number))
+    await waitFor('the workers to end', () => !findWorkers().some(pid => workers.includes(pid)))
     const destinations = await waitFor('the frontend to restart', () => waitUntilIdle().catch(() => null))
     t.hasStrict(destinations, [{ lastError: null }, { lastError: null }])
     t.equal(listBucket().length, 3)
@@ -208,7 +217,7 @@ t.test('a shop backs up by itself', { skip: s3SkipReason }, async t => {
 
     const abandoned = await download()
     await abandoned.body?.cancel()
-    await waitFor('the worker to end', () => findWorkers().length === 0)
+    await waitFor('the worker to end', () => !findWorkers().some(isFullBackup))
 
     const complete = await download()
     t.match(complete.headers.get('content-disposition'), /^attachment; filename="bazaar-\w+\.jsonl"$/)

@@ -16,7 +16,7 @@ await mockModule(import.meta.resolve('../../terminal/src/prompt.ts'), {
 await mockModule(import.meta.resolve('../src/commands/recover.ts'), { runRecovery: async () => current.recover() })
 await mockModule(import.meta.resolve('../src/restore/restore-targets.ts'), {
   async fillDatabase(_url: string, produce: (target: RestoreTarget) => Promise<unknown>) {
-    const result = await produce({ async writeBody() {}, async writeLog() {} })
+    const result = await produce({ async writeBody() {}, async writeLog() {}, async eraseBody() {} })
     if (current.databaseError !== null) throw current.databaseError
     return result
   },

@@ -20,7 +20,7 @@ export interface RestorePlan {
 }
 
 export const pauseMessage =
-  'the shop starts paused, with no checkout, refunds, email, webhooks or nightly backups; ' +
+  'the shop starts paused, with no checkout, refunds, email, webhooks or backups; ' +
   'once the old shop is gone for good, confirm that in the admin, or with PUT /store {"oldIsGone":true}'
 
 export async function planRestore(

@@ -35,6 +35,7 @@ export const alertKinds = [
   'email-failed',
   'webhook-stuck',
   'backup-failed',
+  'backup-behind',
   'backup-conflict',
   'backup-missing',
 ] as const

@@ -31,6 +31,8 @@ export const recordPaths = {
   backupBucket: 'secret/backup-bucket',
   /** Body: the ID in the names of the shop's backups, and how the nightly backups have gone. */
   backupProgress: 'backup-progress',
+  /** Values: since when a backup destination, whose source ends the path, has lacked changes, and why. */
+  backupBacklogs: 'backup-backlog/',
   /** Values: when the body of the record whose path follows was found to be lost. See `getBodyLoss`. */
   bodyLosses: 'body-loss/',
   /** Value: a `LostOrdersSummary` until the owner clears the alert. Body: the lost orders' numbers and keys. */

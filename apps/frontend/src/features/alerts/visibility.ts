@@ -24,6 +24,7 @@ const permissionByKind: Record<AlertKind, Caller['permissions'][number]> = {
   'server-outdated': 'owner',
   'webhook-stuck': 'owner',
   'backup-failed': 'owner',
+  'backup-behind': 'owner',
   'backup-conflict': 'owner',
   'backup-missing': 'owner',
 }

@@ -35,6 +35,8 @@ export interface BackupDestinationsDeps {
 
 /** The places that get backups: the bucket that the owner has entered in the admin, and `--backup-to`. */
 export class BackupDestinations {
+  /** The result of the last `list`, for a caller that can't wait. */
+  latest: readonly ConfiguredDestination[] = []
   readonly #deps: BackupDestinationsDeps
   #saved: { version: number; settings: BucketSettings } | null = null
   #isChecking = false
@@ -55,6 +57,7 @@ export class BackupDestinations {
       destinations.push({ source: 'option', location: target.backupTo, bucket: null, key: target.backupTo, target })
     }
 
+    this.latest = destinations
     return destinations
   }
 

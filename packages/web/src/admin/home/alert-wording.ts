@@ -132,6 +132,12 @@ const describers: Record<AlertKind, Describe> = {
     text: subject,
     action: toSettings(t('Fix backups'), 'backups'),
   }),
+  'backup-behind': ({ subject }) => ({
+    icon: 'backup',
+    title: t('Recent changes aren’t backed up'),
+    text: subject,
+    action: toSettings(t('Fix backups'), 'backups'),
+  }),
   'backup-conflict': ({ subject = '', detail = '' }) => ({
     icon: 'backup',
     title: t('Another copy of this shop made backups'),

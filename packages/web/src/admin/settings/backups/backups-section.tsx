@@ -34,7 +34,7 @@ export function BackupsSection() {
 
   return (
     <>
-      {isPaused && <Notice>{t('This shop is paused. Nightly backups start once you confirm it.')}</Notice>}
+      {isPaused && <Notice>{t('This shop is paused. Backups start once you confirm it.')}</Notice>}
       <SummaryCard {...status} />
       {inAdmin && !isEditing && <DestinationCard destination={inAdmin} onEdit={() => setEditing(true)} />}
       {onServer && <DestinationCard destination={onServer} />}

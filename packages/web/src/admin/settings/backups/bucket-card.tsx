@@ -43,7 +43,7 @@ export function BucketCard({ saved, onClose }: { saved: BackupBucket | null; onC
       {!saved && (
         <p>
           {t(
-            'Every night, the shop saves your orders, products, images, and settings in a bucket, which is a private folder at a storage provider.',
+            'As they change, the shop saves your orders, products, images, and settings in a bucket, which is a private folder at a storage provider.',
           )}
         </p>
       )}

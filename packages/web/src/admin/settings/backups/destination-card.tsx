@@ -13,17 +13,25 @@ import { changeBackups } from './backup-status.ts'
 /** How many backups are listed until the owner asks for all of them. */
 const collapsedBackupCount = 3
 
+/** A working destination is only seconds behind, so a longer wait needs the owner's attention. */
+const maxUsualLagSeconds = 60
+
 interface DestinationCardProps {
   destination: BackupDestinationStatus
   onEdit?: () => void
 }
 
 export function DestinationCard({ destination, onEdit }: DestinationCardProps) {
-  const { location, bucket, lastError, nextAt, isRunning, isOnDataDisk, backups } = destination
+  const { location, bucket, lastError, nextAt, isRunning, isOnDataDisk, lagSeconds, lagCause, backups } = destination
 
   return (
     <>
       {lastError && <FailureNotice failure={lastError} />}
+      {isBehind(destination) && (
+        <Notice title={t('Recent changes aren’t backed up')}>
+          {explainBackupFailure(lagCause ?? 'other') ?? t('The shop keeps trying. If this lasts, start a backup.')}
+        </Notice>
+      )}
       {isOnDataDisk && (
         <Notice title={t('The last backup is on the same disk as the shop’s data')}>
           {t('If that disk fails, you lose both. Check that the backup disk is mounted, then start a backup.')}
@@ -32,7 +40,7 @@ export function DestinationCard({ destination, onEdit }: DestinationCardProps) {
       <Card
         isList
         class="backup-destination"
-        title={bucket ? t('Nightly backups') : t('Nightly backups set on the server')}
+        title={bucket ? t('Automatic backups') : t('Automatic backups set on the server')}
         action={<StateBadge {...destination} />}
       >
         <ListRow
@@ -46,6 +54,7 @@ export function DestinationCard({ destination, onEdit }: DestinationCardProps) {
           {bucket && <Button variant="link" onClick={onEdit} label={t('Edit')} />}
           {bucket && <RemoveButton />}
         </ListRow>
+        {lagSeconds !== null && <ListRow title={t('Latest changes')} hint={describeLag(lagSeconds)} />}
         {nextAt !== null && !isRunning && (
           <ListRow title={lastError ? t('Next attempt') : t('Next backup')} hint={formatDayAndTime(nextAt)} />
         )}
@@ -58,6 +67,14 @@ export function DestinationCard({ destination, onEdit }: DestinationCardProps) {
 export const formatDayAndTime = (timestamp: string): string =>
   `${formatLongDate(toShopDate(timestamp))}, ${formatTimeOfDay(timestamp)}`
 
+const isBehind = ({ lagSeconds }: BackupDestinationStatus): boolean => (lagSeconds ?? 0) > maxUsualLagSeconds
+
+function describeLag(seconds: number): string {
+  if (seconds === 0) return t('All backed up')
+  if (seconds <= maxUsualLagSeconds) return t('{seconds} s behind', { seconds: formatInteger(seconds) })
+  return t('{minutes} min behind', { minutes: formatInteger(Math.floor(seconds / 60)) })
+}
+
 const FailureNotice = ({ failure: { cause, message, at } }: { failure: BackupFailure }) => (
   <Notice title={cause === 'cleanup-failed' ? t('Old backups can’t be deleted') : t('The last backup failed')}>
     {explainBackupFailure(cause)}
@@ -67,9 +84,12 @@ const FailureNotice = ({ failure: { cause, message, at } }: { failure: BackupFai
   </Notice>
 )
 
-function StateBadge({ isRunning, isOnDataDisk, lastError, lastSuccessAt }: BackupDestinationStatus) {
+function StateBadge(destination: BackupDestinationStatus) {
+  const { isRunning, isOnDataDisk, lastError, lastSuccessAt } = destination
   if (isRunning) return <Badge tone="todo">{t('Backing up…')}</Badge>
-  if (lastError !== null || isOnDataDisk) return <Badge tone="warn">{t('Needs attention')}</Badge>
+  if (lastError !== null || isOnDataDisk || isBehind(destination)) {
+    return <Badge tone="warn">{t('Needs attention')}</Badge>
+  }
   return lastSuccessAt === null ? null : <Badge tone="open">{t('Verified')}</Badge>
 }
 

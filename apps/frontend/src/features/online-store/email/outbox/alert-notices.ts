@@ -16,6 +16,7 @@ const kindsThatEndangerData: ReadonlySet<AlertKind> = new Set([
   'disk-low',
   'replica-down',
   'backup-failed',
+  'backup-behind',
   'backup-conflict',
   'backup-missing',
 ])

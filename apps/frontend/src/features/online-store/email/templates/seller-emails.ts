@@ -31,6 +31,7 @@ const alertTitles: Record<AlertKind, string> = {
   'email-failed': 'Email not delivered',
   'webhook-stuck': 'Webhook stuck',
   'backup-failed': 'Backup failed',
+  'backup-behind': 'Recent changes aren’t backed up',
   'backup-conflict': 'Backups from another copy of your shop',
   'backup-missing': 'No recent backup',
 }
