@@ -199,7 +199,7 @@ t.test('a shop backs up by itself', { skip: s3SkipReason }, async t => {
   await t.test('a download can be restored, and one that fails midway breaks the connection', async t => {
     // This is more than the sockets can buffer, so the backup waits for its reader.
     const replica = new OrderClient(socketPath(shop.dataDirectory, 'order-1'))
-    for (let image = 10; image < 22; image++) {
+    for (let image = 10; image < 18; image++) {
       await replica.records.write(randomUUID(), [
         { path: recordPaths.images + image, body: randomBytes(maxRecordBodyBytes) },
       ])

@@ -73,7 +73,7 @@ t.test('a directory yields its newest backup, as documented', async t => {
   })
   await shop.runOrThrow('down')
 
-  t.match(output, /^used the backup from 2026-01-31 03:00 UTC: \S+\nrestored 2 orders/)
+  t.match(output, /^used the backup from 2026-01-31 03:00 UTC: \S+\nadded no changes.*\nrestored 2 orders/)
   t.match(output, /secrets are locked without the old owner's token; add your webhooks again.*starts paused/s)
   t.match(output, 'ran with --backup-to, pass that option again')
 })

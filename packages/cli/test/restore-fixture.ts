@@ -34,7 +34,7 @@ export class TestRestore {
     createFormatEvent(6, { zone: 'UTC' }),
     { type: 'product', name: 'Tux', price: 10, quantity: 100, at: longAgo, key: '' },
   ]
-  readonly #bodies = new Map<string, Buffer>()
+  readonly bodies = new Map<string, Buffer>()
   /** What the user types at each prompt. Without any answers, there is no terminal. */
   answers: string[] = []
   trailer: object = { access: { isClosed: false } }
@@ -58,7 +58,7 @@ export class TestRestore {
   async writeBackup(name = 'backup.jsonl'): Promise<string> {
     const chunks: Buffer[] = []
     const writer = new BackupWriter(async bytes => void chunks.push(Buffer.from(bytes)))
-    for (const [id, salted] of this.#bodies) await writer.writeBody(id, salted)
+    for (const [id, salted] of this.bodies) await writer.writeBody(id, salted)
 
     const log = new BackupLog()
     const lines = this.events.map((event, index) => encodeLogLine(index + 1, 1, encodeLogEvent(event as LogEvent)))
@@ -105,7 +105,7 @@ export class TestRestore {
 
   #addBody(id: string, content: Buffer) {
     const salted = Buffer.concat([Buffer.alloc(bodySaltBytes), content])
-    this.#bodies.set(id, salted)
+    this.bodies.set(id, salted)
     return { id, size: content.length, hash: hashBody(salted) }
   }
 }

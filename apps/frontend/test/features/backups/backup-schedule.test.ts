@@ -168,7 +168,9 @@ t.test('beyond 12 destinations, the one that has gone longest without a change i
 })
 
 t.test("the alert about another copy's backups names the newest ten, and dates from the oldest", async t => {
-  t.capture(BackupDestinations.prototype, 'list', async () => [{ key: 'disk', location: '/backups', target: {} }])
+  t.capture(BackupDestinations.prototype, 'list', async () => [
+    { key: 'disk', source: 'option', location: '/backups', target: {} },
+  ])
   const shared = createSharedState()
   const system = new BackupSystem({ shared, option: { readProblem: null }, wallClock: () => 0 })
   const listAlerts = async (names: string) => {
