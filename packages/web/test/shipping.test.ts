@@ -44,6 +44,13 @@ t.test('a label can be scanned for a second order to the same recipient', async 
   t.strictSame(problems, [null, null, 'That label belongs to order #1.'])
 })
 
+t.test("the label of a parcel that has just shipped can't be scanned for someone else", async t => {
+  const shipped = createOrder({ number: 4, packed: true, tracking: { carrier: 'UPS', number: '1Z8' } })
+  cacheOrders([shipped, createOrder({ number: 5, buyer: { ...buyer, name: 'Jo Park' } })])
+
+  t.equal(acceptScannedLabel(5, '1z8'), 'That label belongs to order #4.')
+})
+
 t.test("a pickup's wait is counted in the shop's days", async t => {
   t.equal(describePickupWait(createOrder({ shippedAt: '2026-12-20T11:30:00Z' })), 'Became ready today')
   t.equal(describePickupWait(createOrder({ shippedAt: '2026-12-18T10:30:00Z' })), 'Waiting for 3 days')
