@@ -20,7 +20,7 @@ t.test("a write that may have been applied isn't repeated, and isn't reported as
 
 t.test("any write is repeated while the server doesn't process it, and its rejection is then final", async t => {
   const unprocessed = [createFailure('TOO_MANY_REQUESTS', {}, 429), createFailure('UPGRADING', {}, 503)]
-  mockApi(...unprocessed, createFailure('WRONG_STATE'))
+  mockApi(...unprocessed, new Response('Slow down', { status: 429 }), createFailure('WRONG_STATE'))
   const error = await catchApiError(saveNote)
   t.equal(error && describeOutcome(error), 'Nothing was changed.')
 })
