@@ -44,7 +44,9 @@ $reference = $argv[1];
 $cart = ['lines' => [['name' => 'Tux', 'quantity' => 2]], 'hold' => RESERVATION_SECONDS, 'reference' => $reference];
 $order = send('POST', '/orders', $cart, $reference);
 
-// Charge $order['total'] here.
+// Charge $order['total'] here, and pass on the ID and the amount that your payment provider reports.
+$payment = ['id' => "payment-$reference", 'amount' => $order['total']];
 
-$order = send('PATCH', "/orders/{$order['number']}", ['state' => 'placed'], "$reference-paid");
+$paid = ['state' => 'placed', 'payment' => $payment];
+$order = send('PATCH', "/orders/{$order['number']}", $paid, "paid-{$payment['id']}");
 echo "{$order['number']} {$order['state']} {$order['total']}\n";

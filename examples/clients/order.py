@@ -42,7 +42,9 @@ reference = sys.argv[1]
 cart = {"lines": [{"name": "Tux", "quantity": 2}], "hold": RESERVATION_SECONDS, "reference": reference}
 order = send("POST", "/orders", cart, reference)
 
-# Charge order["total"] here.
+# Charge order["total"] here, and pass on the ID and the amount that your payment provider reports.
+payment = {"id": f"payment-{reference}", "amount": order["total"]}
 
-order = send("PATCH", f"/orders/{order['number']}", {"state": "placed"}, f"{reference}-paid")
+paid = {"state": "placed", "payment": payment}
+order = send("PATCH", f"/orders/{order['number']}", paid, f"paid-{payment['id']}")
 print(order["number"], order["state"], order["total"])
