@@ -39,6 +39,8 @@ jobs:
         run: sudo apt-get update -q && sudo apt-get install -qy podman runc postgresql
       - name: Build the package
         run: mkdir "$RUNNER_TEMP/release" && npm pack --pack-destination "$RUNNER_TEMP/release"
+      - name: Build the client's package
+        run: npm run pack:client -- "$RUNNER_TEMP/release"
       - name: Build the image
         # Only docker's format has the health check.
         run: |
@@ -48,7 +50,7 @@ jobs:
           sudo podman save --output "$RUNNER_TEMP/release/image.tar" bazaar && sudo chown "$USER" "$RUNNER_TEMP/release/image.tar"
       - name: Install the package, run the image, order, and kill
         run: |
-          sudo env "PATH=$PATH" "PACKAGE_FILE=$(echo "$RUNNER_TEMP"/release/*.tgz)" \
+          sudo env "PATH=$PATH" "PACKAGE_FILE=$(echo "$RUNNER_TEMP"/release/bazaar-shop-*.tgz)" \
             "IMAGE_FILE=$RUNNER_TEMP/release/image.tar" ./bin/bazaar test test/release/package-and-container.test.ts
       - uses: actions/upload-artifact@v7
         with:
@@ -78,6 +80,6 @@ jobs:
             docker push "$image-$arch"
           done
           docker buildx imagetools create --tag "$image" "$image-amd64" "$image-arm64"
-      - name: Publish the package
-        # The package has no native code, so one build serves every processor.
+      - name: Publish the packages
+        # The packages have no native code, so one build serves every processor.
         run: gh release create "$GITHUB_REF_NAME" amd64/*.tgz --verify-tag --generate-notes

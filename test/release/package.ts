@@ -14,6 +14,7 @@ import {
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, dirname, join } from 'node:path'
+import { bazaarVersion } from '@bazaar/contract'
 import t, { type Test } from 'tap'
 import { startBuyers } from '../support/buyers.ts'
 import { compileInProject } from '../support/client-package.ts'
@@ -28,7 +29,7 @@ import { waitFor } from '../support/wait.ts'
 const maxPackageBytes = 7_200_000
 
 /** A storefront on another server installs only the client. */
-const maxClientBytes = 330_000
+const maxClientBytes = 345_000
 
 /** The user ID and group ID of `nobody`. */
 const nobodyId = 65534
@@ -86,9 +87,6 @@ t.test('the npm package installs and runs in a new project', { skip }, async t =
     compileInProject(project, { 'program.ts': example, 'required.cts': commonJsProgram }),
   )
 
-  const packOutput = await run('npm', ['pack', '--json', '--dry-run', join(installedPackage, 'packages/client/bundle')])
-  t.ok(JSON.parse(packOutput)[0].size < maxClientBytes, 'the standalone client is small')
-
   // All other tests use the pinned Node.js, so the package is tested on it only in a soak run and for a release.
   const nodeDirectories = new Set([userNodeDirectory])
   if (isSoak || packageFile !== undefined) nodeDirectories.add(pinnedNodeDirectory)
@@ -112,6 +110,24 @@ t.test('the npm package installs and runs in a new project', { skip }, async t =
 })
 
 if (packageFile === undefined) {
+  t.test("the client's package installs offline, and works with import, require, and types", { skip }, async t => {
+    const { clone } = await packOnce()
+    const output = await run('npm', ['run', '--silent', 'pack:client', '--', directory], { cwd: clone })
+    const tarball = join(directory, `bazaar-client-${bazaarVersion}.tgz`)
+    t.equal(output.trim(), tarball)
+    t.ok(statSync(tarball).size < maxClientBytes, `it's small (${statSync(tarball).size} bytes)`)
+
+    const cwd = createTempDirectory()
+    writeFileSync(join(cwd, 'package.json'), '{ "type": "module" }')
+    await run('npm', ['install', '--offline', tarball], { cwd })
+    t.strictSame(readdirSync(join(cwd, 'node_modules')), ['.package-lock.json', '@bazaar'])
+
+    const specifier = '"@bazaar/shop/client"'
+    const compare = `import(${specifier}).then(client => console.log(client.BazaarClient === require(${specifier}).BazaarClient))`
+    t.equal(await run(process.execPath, ['--input-type=commonjs', '--eval', compare], { cwd }), 'true\n')
+    await t.resolves(compileInProject(cwd, { 'required.cts': commonJsProgram }))
+  })
+
   t.test('npm pack changes no tracked file, and leaves a clone that still runs', { skip }, async t => {
     const { clone } = await packOnce()
     t.equal(await run('git', ['ls-files', '--modified', '--others', '--exclude-standard'], { cwd: clone }), '')

@@ -69,15 +69,28 @@ writeModule('contract', stripInternals(contract))
 // An ES module can use CommonJS declarations, so one copy serves both `import` and `require`.
 writeFileSync(join(typesDirectory, 'public.d.ts'), "export * from './public.cjs'\n")
 
-const { name, version, license } = JSON.parse(readFileSync(join(packagesDirectory, '../package.json'), 'utf8'))
+const { name, version, license, engines } = JSON.parse(readFileSync(join(packagesDirectory, '../package.json'), 'utf8'))
 
 const clientExport = {
-  import: { types: './types/public.d.ts', default: './public.js' },
+  import: { types: './types/public.d.ts', node: './public.js', default: './web.js' },
   require: { types: './types/public.d.cts', default: './public.cjs' },
 }
 
-const manifest = { name, version, license, type: 'module', exports: { './client': clientExport } }
+const manifest = {
+  name,
+  version,
+  license,
+  type: 'module',
+  engines: { node: engines.node },
+  exports: { './client': clientExport },
+}
 writeFileSync(join(bundleDirectory, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`)
+
+const readme = `# Bazaar's client
+
+Import \`BazaarClient\` from \`${name}/client\`. The guide is \`docs/developers/client.md\` in Bazaar's repository.
+`
+writeFileSync(join(bundleDirectory, 'README.md'), readme)
 
 /**
  * @param {string} module

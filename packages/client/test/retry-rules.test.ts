@@ -58,6 +58,54 @@ t.test('slow calls are sent once, within the limit on connections, and their res
   t.strictSame(await Promise.all(calls), [{}, {}, {}])
 })
 
+t.test("a proxy's 413 shows that a write had no effect", async t => {
+  const { shop } = await startMockShop(t, (_, response) => response.writeHead(413).end('Too large'))
+  await t.rejects(shop.placeOrder(order), { status: 413, isOutcomeUnknown: false })
+})
+
+/** Returns a function that moves the clock by which undici judges a connection's age. */
+function mockDate(t: Test): (ms: number) => void {
+  const { now } = Date
+  let offsetMs = 0
+  t.capture(Date, 'now', () => now() + offsetMs)
+  return ms => {
+    offsetMs += ms
+  }
+}
+
+t.test(
+  "a client that a proxy keeps answering opens a new connection after 30 s, which looks the shop's name up",
+  async t => {
+    const advance = mockDate(t)
+    const sockets: unknown[] = []
+    const badGatewayAfter =
+      (ms: number): RequestListener =>
+      (request, response) => {
+        if (!sockets.includes(request.socket)) sockets.push(request.socket)
+        advance(ms)
+        response.writeHead(502).end('Bad Gateway')
+      }
+
+    const isNewConnection: RequestListener = (request, response) =>
+      succeed({ isNew: !sockets.includes(request.socket) })(request, response)
+    const { shop } = await startMockShop(t, badGatewayAfter(0), badGatewayAfter(31_000), isNewConnection)
+    t.strictSame(await shop.getProduct('Tux'), { isNew: true })
+  },
+)
+
+t.test('close ends a download that has outlasted its connection in the pool', async t => {
+  const advance = mockDate(t)
+  const begin: RequestListener = (_, response) =>
+    response.writeHead(200, { 'content-type': 'application/x-ndjson' }).write('{}\n')
+  const { shop } = await startMockShop(t, begin, succeed())
+
+  const chunks = await shop.downloadBackup()
+  advance(31_000)
+  await shop.getProduct('Tux')
+  await shop.close()
+  await t.rejects(Array.fromAsync(chunks), { name: 'ConnectionError' })
+})
+
 t.test('after an unknown outcome, no rejection of a write is final', async t => {
   for (const unknown of [drop, gatewayTimeout, fail('NO_QUORUM')]) {
     for (const reason of ['OUT_OF_STOCK', 'TOO_MANY_REQUESTS', 'OVERLOADED', 'UPGRADING'] as const) {

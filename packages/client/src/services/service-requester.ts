@@ -1,5 +1,19 @@
-import type { HttpMethod, RawBody, RouteBody, RouteResponse, ServicePath } from '@bazaar/contract'
-import { type AttemptOptions, type BytesResponse, Requester, type StreamOptions } from '../transport/requester.ts'
+import {
+  type HttpMethod,
+  LineSplitter,
+  type RawBody,
+  type RouteBody,
+  type RouteResponse,
+  type ServicePath,
+} from '@bazaar/contract'
+import {
+  type AttemptOptions,
+  type BytesResponse,
+  maxStreamLineBytes,
+  Requester,
+  type StreamOptions,
+} from '../transport/requester.ts'
+import { deadConnectionMs } from '../transport/slow-peers.ts'
 
 /** A requester that accepts only the calls that agree with a service's route map, such as `CatalogRoutes`. */
 export interface ServiceRequester<RouteMap> extends Pick<Requester, 'upgrade' | 'createConnectionError' | 'close'> {
@@ -24,8 +38,18 @@ export interface ServiceRequester<RouteMap> extends Pick<Requester, 'upgrade' | 
   ): Promise<AsyncIterable<Buffer>>
 }
 
+export class LineRequester extends Requester {
+  /** Like `stream`. Each buffer holds one or more complete lines, with their newlines. */
+  lines(path: string, options: StreamOptions = {}): Promise<AsyncIterable<Buffer>> {
+    const splitter = new LineSplitter(maxStreamLineBytes)
+    const idleMs = options.idleMs ?? deadConnectionMs
+    // undici's chunks are buffers.
+    return this.stream(path, { ...options, idleMs }, chunk => splitter.pushBytes(chunk as Buffer))
+  }
+}
+
 export function createServiceRequester<RouteMap>(socket: string, connections?: number): ServiceRequester<RouteMap> {
-  return new Requester(socket, connections) as ServiceRequester<RouteMap>
+  return new LineRequester(socket, connections) as ServiceRequester<RouteMap>
 }
 
 /** A requester doesn't serialize a body, so it can't call a route that takes JSON. Use a `CallChannel` for that. */

@@ -1,4 +1,4 @@
-import { ConnectionError } from '@bazaar/contract'
+import { ConnectionError } from '@bazaar/contract/api/errors'
 
 /** Codes that occur only before there is a connection. A user's `fetch` may report them without a `syscall`. */
 const connectCodes = ['ECONNREFUSED', 'ENOENT', 'ENOTFOUND', 'EAI_AGAIN', 'UND_ERR_CONNECT_TIMEOUT']

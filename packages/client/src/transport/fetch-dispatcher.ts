@@ -1,5 +1,3 @@
-import { addAbortSignal, Readable } from 'node:stream'
-import { arrayBuffer, text } from 'node:stream/consumers'
 import type { Dispatcher, DispatchOptions, RawResponse } from './dispatcher.ts'
 import type { Fetch } from './request-options.ts'
 
@@ -39,13 +37,21 @@ export class FetchDispatcher implements Dispatcher {
       if (delivery !== undefined) delivery.isSent = true
       const init = { method, headers, body, signal: controller.signal, redirect: 'manual' } as RequestInit
       const response = await Promise.race([this.#fetch(this.#origin + path, init), aborted])
-      const stream = addAbortSignal(controller.signal, toReadable(response, bodyTimeout))
-      stream.on('close', () => (stream.readableEnded ? release() : abort()))
+      const chunks = readChunks(response, controller.signal, bodyTimeout, isComplete =>
+        isComplete ? release() : abort(),
+      )
+      const arrayBuffer = async () => {
+        const parts = []
+        for await (const chunk of chunks) parts.push(chunk as Uint8Array<ArrayBuffer>)
+        return new Blob(parts).arrayBuffer()
+      }
+      const text = async () => new TextDecoder().decode(await arrayBuffer())
 
       return {
-        statusCode: response.status,
+        // A browser hides a redirect's status and target, and reports 0, which would pass for a success.
+        statusCode: response.type === 'opaqueredirect' ? 302 : response.status,
         headers: Object.fromEntries(response.headers),
-        body: Object.assign(stream, { text: () => text(stream), arrayBuffer: () => arrayBuffer(stream) }),
+        body: Object.assign(chunks, { text, arrayBuffer }),
       }
     } catch (error) {
       release()
@@ -64,28 +70,35 @@ export class FetchDispatcher implements Dispatcher {
   }
 }
 
-/** Unlike `Readable.fromWeb`, this limits the wait for each chunk, and accepts the Node stream of `node-fetch`. */
-function toReadable({ body }: Response, timeoutMs = 0): Readable {
-  const chunks = body?.[Symbol.asyncIterator]()
-  let timer: NodeJS.Timeout | undefined
+/** Limits the wait for each chunk. Not every browser iterates a web stream, and `node-fetch` has a Node stream. */
+async function* readChunks(
+  { body }: Response,
+  signal: AbortSignal,
+  timeoutMs: number | undefined,
+  onEnd: (isComplete: boolean) => void,
+): AsyncGenerator<Uint8Array> {
+  const reader = body?.getReader?.()
+  const iterator = reader ? undefined : body?.[Symbol.asyncIterator]()
+  let isComplete = false
+  let timer: ReturnType<typeof setTimeout> | undefined
+  // Racing each read against one long-lived promise would keep every chunk in memory.
+  let failRead: ((reason: unknown) => void) | undefined
+  signal.addEventListener('abort', () => failRead?.(signal.reason))
 
-  const stream = new Readable({
-    async read() {
-      if (timeoutMs > 0) timer = setTimeout(() => this.destroy(new Error(`no data for ${timeoutMs} ms`)), timeoutMs)
-      try {
-        const chunk = await chunks?.next()
-        clearTimeout(timer)
-        this.push(chunk?.value ?? null)
-      } catch (error) {
-        this.destroy(error as Error)
-      }
-    },
-    destroy(error, callback) {
+  try {
+    while (!isComplete) {
+      signal.throwIfAborted()
+      const chunk = await new Promise<Uint8Array | undefined>((resolve, reject) => {
+        failRead = reject
+        if (timeoutMs) timer = setTimeout(() => reject(new Error(`no data for ${timeoutMs} ms`)), timeoutMs)
+        Promise.resolve(reader?.read() ?? iterator?.next()).then(result => resolve(result?.value), reject)
+      })
       clearTimeout(timer)
-      callback(error)
-    },
-  })
-
-  // An error that comes before the first read would otherwise end the process. The reader still gets it.
-  return stream.on('error', () => {})
+      if (chunk === undefined) isComplete = true
+      else yield chunk
+    }
+  } finally {
+    clearTimeout(timer)
+    onEnd(isComplete)
+  }
 }

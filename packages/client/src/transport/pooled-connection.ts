@@ -1,8 +1,5 @@
 import { Client, type Dispatcher as Undici } from 'undici'
-import type { DispatchOptions } from './dispatcher.ts'
-
-/** A request waited so long for a free connection that it was dropped unsent. */
-export class QueueTimeoutError extends Error {}
+import { type DispatchOptions, QueueTimeoutError } from './dispatcher.ts'
 
 /**
  * Creates a connection for undici's `Pool`. It drops a request that waited too long in the pool's queue, and records

@@ -30,7 +30,7 @@ export interface ClientOptions {
   connections?: number | undefined
   /** How long a call may take in total, including retries. The default is 5 seconds. */
   timeoutMs?: number | undefined
-  /** Sends every request in place of undici: for mocks, proxies, logging and edge runtimes. Ignores `connections`. */
+  /** Sends every request in place of undici or the global `fetch`: for mocks, proxies, and logging. Ignores `connections`. */
   fetch?: Fetch | undefined
 }
 
