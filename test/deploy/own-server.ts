@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import { join } from 'node:path'
-import type { BackupStatus, OrderDetails } from '@bazaar/contract'
+import type { BackupStatus } from '@bazaar/contract'
 import type { Test } from 'tap'
 import type { BaseImage } from '../support/deploy/base-image.ts'
 import { crashCaddy, followCaddyAdvice } from '../support/deploy/crash-caddy.ts'
@@ -188,6 +188,10 @@ export async function testOwnServer(t: Test, image: BaseImage, directory: string
   await step('a new server restores every order from the bucket, even one paid after the last backup', async t => {
     const { backups } = await waitForBackup('admin')
     await buy(2)
+
+    // The frontend notices a new record at once, but an order only with its next poll.
+    await callApi('POST', '/tokens', { name: 'packer', may: ['orders'] })
+    await waitFor('the changes to be sent', async () => (await waitForBackup('admin')).lagSeconds === 0)
     t.strictSame((await waitForBackup('admin')).backups, backups)
 
     await server.replace()
@@ -206,7 +210,7 @@ export async function testOwnServer(t: Test, image: BaseImage, directory: string
         ["Old owner's token", ''],
       ],
     )
-    t.match(restoreOutput, 'restored 1 order')
+    t.match(restoreOutput, 'restored 2 orders')
 
     // Another web server has to make way for Caddy.
     await server.runAsRoot('systemd-run --unit=web -p Type=exec --socket-property=ListenStream=80 sleep infinity')
@@ -218,14 +222,9 @@ export async function testOwnServer(t: Test, image: BaseImage, directory: string
     await callApi('PUT', '/store', { key: liveKey })
     await callApi('PUT', '/store', { oldIsGone: true })
 
-    const listPaidOrders = async () =>
-      ((await callApi('GET', '/orders')) as OrderDetails[]).filter(({ state }) => state === 'placed')
-    await waitFor('the later order', async () => (await listPaidOrders()).length === purchases.length)
-
     const [first, later] = purchases
     t.hasStrict(await callApi('GET', `/orders/${first?.number}`), { state: 'placed', total: 24.9 })
-    const rebuilt = await getBuyerOrder(later?.sessionId ?? '')
-    t.hasStrict(await callApi('GET', `/orders/${rebuilt?.number}`), { reference: String(later?.number), total: 44.9 })
+    t.hasStrict(await callApi('GET', `/orders/${later?.number}`), { state: 'placed', total: 44.9 })
     t.hasStrict(await callApi('GET', '/products/LP'), { quantity: 7 })
   })
 

@@ -46,6 +46,7 @@ t.test('the owner sets up a bucket, downloads a backup, and removes the bucket',
   await press('Save bucket')
   await page.getByText('Verified', { exact: true }).waitFor()
   await page.getByRole('list', { name: 'Stored backups' }).waitFor()
+  await page.getByText('All backed up').waitFor()
   t.strictSame(await findAccessibilityViolations(page), [])
 
   await t.test('editing keeps the secret without showing it', async t => {

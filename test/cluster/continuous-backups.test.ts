@@ -1,0 +1,67 @@
+import { join } from 'node:path'
+import t, { type Test } from 'tap'
+import { PostgresServer } from '../../packages/lab/src/bench/comparison/postgres-server.ts'
+import { buyOneUnit } from '../support/buyers.ts'
+import { postgresSkipReason } from '../support/postgres.ts'
+import { addServer, sharedOwnerToken } from '../support/postgres-servers.ts'
+import { S3Server, s3SkipReason } from '../support/s3-server.ts'
+import { startThreeNodes, withQuorum } from '../support/store/topologies.ts'
+import { waitForStoredChanges } from '../support/stored-changes.ts'
+import { TestShop } from '../support/test-shop.ts'
+
+async function startBucket(t: Test) {
+  const s3 = await S3Server.start()
+  t.teardown(() => s3.stop())
+
+  const url = `s3://${s3.bucket}/shop`
+  return {
+    url,
+    directory: join(s3.bucketDirectory, 'shop'),
+    options: { args: ['--backup-to', url], environment: s3.env },
+  }
+}
+
+t.test("the changes go on after the leader's node dies", { skip: s3SkipReason }, async t => {
+  const { url, directory, options } = await startBucket(t)
+  const { servers, findJobRunner } = await startThreeNodes(t, options)
+  const leader = await findJobRunner()
+  const survivor = servers.find(server => server !== leader)
+  const replicaName = `order-${servers.indexOf(survivor) + 1}`
+  await waitForStoredChanges(survivor, directory, replicaName)
+
+  await withQuorum(() => buyOneUnit(survivor.url, 'before'))
+  await leader.cutPower()
+  await withQuorum(() => buyOneUnit(survivor.url, 'after'))
+  await waitForStoredChanges(survivor, directory, replicaName)
+
+  const newServer = new TestShop(t, { environment: options.environment })
+  t.match(await newServer.runOrThrow('restore', url), /added the changes up to .*\nrestored 2 orders/)
+})
+
+t.test('a lost database comes back with its changes', { skip: s3SkipReason || postgresSkipReason }, async t => {
+  const { url, directory, options } = await startBucket(t)
+  const postgres = await PostgresServer.create()
+  t.teardown(() => postgres.destroy())
+  const server = await addServer(t, postgres.url, options)
+
+  for (const name of ['Kim Example', 'Lou Example']) {
+    await server.requestOrThrow('PUT', `/orders/${await buyOneUnit(server.url)}/address`, { name })
+    await waitForStoredChanges(server, directory)
+  }
+  await server.requestOrThrow('DELETE', '/orders/1/address')
+  await waitForStoredChanges(server, directory)
+  await server.cutPower()
+
+  postgres.sql('CREATE DATABASE restored')
+  const BAZAAR_DATABASE = postgres.url.replace(/\w+$/, 'restored')
+  const environment = { ...options.environment, BAZAAR_DATABASE, BAZAAR_REPLICAS: '1', ADMIN_TOKEN: sharedOwnerToken }
+  const newServer = new TestShop(t, { environment })
+  t.match(await newServer.runOrThrow('restore', url), 'restored 2 orders')
+
+  const countBodiesWith = (name: string) =>
+    postgres.sql(`SELECT count(*) FROM bazaar_bodies WHERE position('${name}' IN bytes) > 0`, 'restored')
+  t.strictSame(['Kim Example', 'Lou Example'].map(countBodiesWith), ['0', '1'])
+
+  await newServer.up()
+  t.hasStrict(await newServer.requestOrThrow('GET', '/orders/2/address'), { name: 'Lou Example' })
+})
