@@ -157,7 +157,7 @@ await t.test('with PostgreSQL', { skip: postgresSkipReason }, async t => {
     await shop.runOrThrow('down')
 
     await waitFor('the second server warns that it ignores the flag', async () =>
-      /stays Europe\/Berlin despite/.test(await second.runOrThrow('status')),
+      /stays Europe\/Berlin despite/.test((await second.run('status')).stdout),
     )
   })
 })

@@ -38,7 +38,7 @@ t.test('commands work on every server of a shop on PostgreSQL', { skip: postgres
   })
 
   await t.test('status and kill say where the leader is', async t => {
-    await waitFor('the status', async () => (await second.runOrThrow('status')).includes('another server leads'))
+    await waitFor('the status', async () => (await second.run('status')).stdout.includes('another server leads'))
     const { status, stderr } = await second.run('kill', 'leader')
     t.equal(status, 1)
     t.match(stderr, 'the leader is on another server; run the command there')

@@ -38,7 +38,7 @@ t.test(
     await t.resolves(waitFor('the regular price', async () => (await getPrice(a)) === 30))
 
     const status = await waitFor('all processes', async () => {
-      const output = await a.runOrThrow('status')
+      const { stdout: output } = await a.run('status')
       return output.match(/-\d +up /g)?.length === 9 && output
     })
     t.notMatch(status, 'different')

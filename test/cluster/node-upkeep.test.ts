@@ -19,11 +19,11 @@ const hasSecondOrder = (log: string) => readFileSync(log, 'latin1').includes('"n
 const getTokenPath = (node: TestShop) => join(node.dataDirectory, 'admin-token')
 const waitForOutput = (node: TestShop, pattern: RegExp) => waitFor(`${pattern}`, () => pattern.test(node.output))
 const waitForStatus = (node: TestShop, pattern: RegExp) =>
-  waitFor(`${pattern}`, async () => pattern.test(await node.runOrThrow('status')))
+  waitFor(`${pattern}`, async () => pattern.test((await node.run('status')).stdout))
 
 async function waitUntilLinked(): Promise<void> {
   for (const node of servers) await waitForOutput(node, /^ready /m)
-  await waitFor('all processes', async () => (await a.runOrThrow('status')).match(/-\d +up /g)?.length === 9)
+  await waitFor('all processes', async () => (await a.run('status')).stdout.match(/-\d +up /g)?.length === 9)
 }
 
 async function waitUntilOnlyAccepted(token: string, oldToken: string): Promise<void> {

@@ -183,7 +183,7 @@ export async function testLostLog(t: Test, instance: MockEc2Instance): Promise<v
   // This time the logs are gone for good, and the other files of the replicas and the catalog remain.
   await run(`bazaar backup /root/last.copy; ${stop}; rm /var/lib/bazaar/order-?/log.jsonl; ${start}`)
   for (const id of [1, 2, 3]) await waitForSuccess(`systemctl is-failed bazaar-order-${id}`)
-  await waitForSuccess('bazaar status')
+  await waitForSuccess('bazaar status --json')
 
   const advice = /sudo .* restore BACKUP .*/.exec((await paste('sudo bazaar status')).output)?.[0] ?? 'false'
   assertShape(t, await paste(advice.replace('BACKUP', '/root/last.copy')), { status: 0, output: /restored \d+ orders/ })

@@ -44,7 +44,7 @@ t.test(`two servers go from ${latestRelease} to this release and back while both
   }
 
   const waitForStatus = (pattern: RegExp) =>
-    t.resolves(waitFor(`status to match ${pattern}`, async () => pattern.test(await second.runOrThrow('status'))))
+    t.resolves(waitFor(`status to match ${pattern}`, async () => pattern.test((await second.run('status')).stdout)))
 
   // Each release forwards to the other one and to itself.
   await replace(second, repoUnderTest)

@@ -1,4 +1,7 @@
-/** Under systemd units, no supervisor remembers that the shop had a log, so a marker file does. */
+/**
+ * A marker file remembers that a single server had a log. Under systemd units, the replicas save it at once. Under
+ * `up`, it's saved once the shop has its owner's products, so that a sample shop can begin again.
+ */
 import { statSync } from 'node:fs'
 import { open, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -21,6 +24,8 @@ const hasEntries = (path: string): boolean => (statSync(path, { throwIfNoEntry: 
 
 /** Saves the marker once this replica's log has an entry. */
 export async function saveStartMarker(dataDirectory: string, name: string): Promise<void> {
+  if (pathExists(markerPath(dataDirectory))) return
+
   const path = logPath(dataDirectory, name)
   while (!hasEntries(path)) await sleep(firstEntryPollIntervalMs, undefined, { ref: false })
 

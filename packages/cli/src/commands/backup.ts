@@ -6,6 +6,7 @@ import { BazaarError, getProcessNames, shellQuote } from '@bazaar/contract'
 import { hasListener, lastBackupFile, pathExists, socketPath, writeFileAtomic } from '@bazaar/data-directory'
 import {
   booleanOption,
+  CommandLineError,
   dataOption,
   defineCommand,
   enterDataDirectory,
@@ -28,6 +29,12 @@ export const backupCommand = defineCommand({
     force: booleanOption("overwrite a backup even if it has orders that this shop doesn't have"),
   },
   async run({ args }) {
+    if (/^s3:\/\//i.test(args.file)) {
+      const advice =
+        'enter it under Settings > Backups in the admin, or start the shop with --backup-to s3://BUCKET/PREFIX'
+      throw new CommandLineError(`backup writes only to a file; to back up to a bucket, ${advice}`)
+    }
+
     const file = resolveOutputPath('file', args.file) as string
     const dataDirectory = enterDataDirectory(args.data)
     const replicas = connectToReplicas(dataDirectory)

@@ -69,9 +69,11 @@ export async function replaceShop(
 
 /** Returns the number of replicas that the shop must keep, or null if nothing records it. Throws without a shop. */
 export async function findReplicaCount(dataDirectory: string): Promise<number | null> {
-  // After all of the processes' directories are lost, the owner's token still shows that a shop was here.
-  const hasToken = pathExists(localFilePath(dataDirectory, 'ownerToken'))
-  if (!hasToken && listProcessDirectories(dataDirectory).length === 0) {
+  // After all of the processes' directories are lost, these files still show that a shop was here.
+  const hasRemains = (['ownerToken', 'startMarker'] as const).some(name =>
+    pathExists(localFilePath(dataDirectory, name)),
+  )
+  if (!hasRemains && listProcessDirectories(dataDirectory).length === 0) {
     throw new ClusterError('NOT_RUNNING', `no shop found in ${dataDirectory}; pass your shop's directory with --data`)
   }
 

@@ -35,6 +35,7 @@ import {
 } from '../products/product-file.ts'
 import { checkBackupOption } from '../startup/backup-option.ts'
 import { printStartupBanner } from '../startup/banner.ts'
+import { isCheckOnly } from '../startup/check-only.ts'
 import { isDetached, rotateDetachedLog, startDetached } from '../startup/detach.ts'
 import { checkEnvironmentVariables, warnAboutOtherOwner } from '../startup/environment.ts'
 import { createEventFormatter } from '../startup/event-formatter.ts'
@@ -85,33 +86,24 @@ export const upCommand = defineCommand({
     await assertNoUnits(chooseDataDirectory(args), 'up')
 
     const options = resolveUpOptions(args, process.env.ADMIN_TOKEN ?? '')
-    if (!isDetached) warnAboutOtherOwner(options.data)
+    if (!isDetached && !isCheckOnly) warnAboutOtherOwner(options.data)
 
     // Keep other users out of the shop's files and sockets. Child processes inherit the umask.
     process.umask(0o077)
     if (options.isClassroom) assertClassroomDirectory(options.data)
+    if (isCheckOnly) return void (await readProductOption(args, options))
     if (args.detach) return withDataDirectory(options.data, () => startDetached(options.data))
 
     await checkBackupOption(options.backupTo, options.data)
 
     // Read the product file before changing directories, because its path may be relative.
-    const columnOverrides = parseColumnOptions(args.column)
-    const hasStartingStock = args.stock !== undefined || options.isClassroom
-    const productFile = await loadSeedProducts(options.products, hasStartingStock, {
-      encoding: options.encoding,
-      overrides: columnOverrides,
-      savedMappings: await loadColumnMappings(options.data),
-      // The shop isn't running yet, so it can't be asked for a time zone that was chosen later.
-      today: toLocalDate(Date.now(), options.timeZone || getSystemTimeZone()),
-      currency: options.currency,
-      decimals: getCurrencyDecimals(options.currency) ?? undefined,
-    })
+    const productFile = await readProductOption(args, options)
 
     const isSingleServer = options.machine === ''
     const isDemo = process.stdout.isTTY && isLoopbackHost(options.host) && isSingleServer
 
     await withDataDirectory(options.data, async () => {
-      await saveColumnMappings(enterDataDirectory(options.data), columnOverrides)
+      await saveColumnMappings(enterDataDirectory(options.data), parseColumnOptions(args.column))
       const { products = null, skippedProducts = [], notes = [], digest } = productFile ?? {}
       await runShop({ ...options, isDemo, products, skippedProducts, productFileDigest: digest }, notes)
     })
@@ -157,6 +149,22 @@ export function validateTlsOptions(
 function assertClassroomDirectory(dataDirectory: string): void {
   if (listReplicaDirectories(dataDirectory).length === 0 || isClassroomShop(dataDirectory)) return
   throw new CommandLineError(`${dataDirectory} contains a real shop; use a different --data directory with --class`)
+}
+
+async function readProductOption(
+  args: ArgumentValues<typeof upArguments>,
+  options: ReturnType<typeof resolveUpOptions>,
+) {
+  const hasStartingStock = args.stock !== undefined || options.isClassroom
+  return loadSeedProducts(options.products, hasStartingStock, {
+    encoding: options.encoding,
+    overrides: parseColumnOptions(args.column),
+    savedMappings: await loadColumnMappings(options.data),
+    // The shop isn't running yet, so it can't be asked for a time zone that was chosen later.
+    today: toLocalDate(Date.now(), options.timeZone || getSystemTimeZone()),
+    currency: options.currency,
+    decimals: getCurrencyDecimals(options.currency) ?? undefined,
+  })
 }
 
 /** Loads what `--products` names: a file, or `none` for an empty shop. Returns null if the option wasn't set. */

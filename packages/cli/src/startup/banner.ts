@@ -30,7 +30,7 @@ const moveHint = 'to move an existing shop here, give each node a copy of its da
 
 type BannerOptions = Pick<
   ClusterSettings,
-  'host' | 'isClassroom' | 'adminToken' | 'tlsCert' | 'products' | 'machine' | 'publicUrl'
+  'host' | 'isClassroom' | 'adminToken' | 'tlsCert' | 'products' | 'machine' | 'publicUrl' | 'currency'
 > & { skippedProducts: readonly SkippedProduct[] }
 
 /**
@@ -95,7 +95,7 @@ async function printShopBanner(cluster: Cluster, options: BannerOptions): Promis
   const adminToken = options.adminToken || readStoredAdminToken(cluster.data) || cluster.adminToken
   const product = await fetchFirstProduct(url, adminToken)
   const summary = await pollUntil(() => fetchShopSummary(url, summaryTimeoutMs), summaryTimeoutMs)
-  const { hasStore = false, orders = cluster.orders, isPaused = false } = summary ?? {}
+  const { hasStore = false, orders = cluster.orders, isPaused = false, currency } = summary ?? {}
 
   console.log(`ready ${url}`)
 
@@ -116,6 +116,11 @@ async function printShopBanner(cluster: Cluster, options: BannerOptions): Promis
   console.log(`  login: ${formatShopCommand(cluster.data, 'login')}`)
   if (orders === 'open' && !hasStore && (options.publicUrl !== '' || !isLoopbackHost(options.host))) {
     console.log('  open:  anyone who can reach this port can place orders; use --orders token to require a token')
+  }
+
+  if (options.currency !== '' && currency !== undefined && currency !== options.currency) {
+    const reason = hasStore ? 'the online store uses it' : 'the shop has orders in it'
+    console.log(`  note:  --currency ${options.currency} is refused; the currency stays ${currency}, because ${reason}`)
   }
 
   if (isPaused) for (const line of describePause(url, tokenExpression)) console.log(`  ${line}`)

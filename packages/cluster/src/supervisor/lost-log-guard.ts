@@ -1,9 +1,19 @@
 import { statSync } from 'node:fs'
-import { lostLogProblem } from '@bazaar/data-directory'
+import { findLostLogProblem, lostLogProblem } from '@bazaar/data-directory'
 import { replicaLogPath } from '../base/data-directory.ts'
+import { ClusterError } from '../base/errors.ts'
 import { describeSetAsideLog } from '../base/set-aside-log.ts'
 import { formatShopCommand } from '../systemd/shell.ts'
 import type { ManagedProcess } from './managed-process.ts'
+
+/** Throws if a stopped shop has lost every log, because it would open as a sample shop, and back that up. */
+export function assertLogNotLost(dataDir: string, replicaCount: number): void {
+  if (findLostLogProblem(dataDir) === null) return
+
+  const advice = `put the replicas' directories back, or run: ${formatRestoreAdvice(dataDir, replicaCount)}`
+  const alternative = 'to begin a new shop instead, use a new data directory'
+  throw new ClusterError('WRONG_STATE', `${lostLogProblem}; ${advice}; ${alternative}`)
+}
 
 /** Holds back these replicas while none has the log, because together they would begin a new, empty shop. */
 export function guardAgainstLostLog(dataDir: string, replicas: readonly ManagedProcess[]): void {
@@ -29,11 +39,14 @@ export function guardAgainstLostLog(dataDir: string, replicas: readonly ManagedP
 
 /** Says that no replica has a log, and how to reopen a shop that runs under a supervisor. */
 export function describeLostLog(dataDir: string, replicaCount: number): string {
+  return `${lostLogProblem}; stop it, and put their directories back or run: ${formatRestoreAdvice(dataDir, replicaCount)}`
+}
+
+function formatRestoreAdvice(dataDir: string, replicaCount: number): string {
   // If the replicas' directories are gone, `restore` can't tell how many there were.
   const restore = formatShopCommand(dataDir, `restore BACKUP --replace --replicas ${replicaCount}`)
-  const advice = `${lostLogProblem}; stop it, and put their directories back or run: ${restore}`
 
   const setAsideLog = describeSetAsideLog(dataDir)
-  if (setAsideLog === null) return advice
-  return `${advice}; if no backup is newer than ${setAsideLog}, run: ${formatShopCommand(dataDir, 'recover')}`
+  if (setAsideLog === null) return restore
+  return `${restore}; if no backup is newer than ${setAsideLog}, run: ${formatShopCommand(dataDir, 'recover')}`
 }

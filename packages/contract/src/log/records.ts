@@ -39,6 +39,8 @@ export const recordPaths = {
   lostOrders: 'lost-orders',
   /** Values: when a replica saved a file of lost entries, whose orders have since been added to `lostOrders`. */
   reportedLosses: 'reported-loss/',
+  /** Value: the currency from `--currency`. An online store's own currency overrides it. */
+  currency: 'currency',
   /** Value: who may order. */
   orderAccess: 'order-access',
   /** Values: the digests and permissions of API tokens. */
