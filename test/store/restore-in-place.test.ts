@@ -96,3 +96,23 @@ t.test('a shop that starts from the same snapshot twice loses no payment, and re
     }
   }
 })
+
+t.test('customers who were erased after a backup stay erased when the shop goes back to it', async t => {
+  const earlier = await buy(store, stripe, (await store.addProduct()).cart)
+  const { cart } = await store.addProduct()
+  await store.runOrThrow('backup', 'before-erasure.copy')
+  const later = await buy(store, stripe, cart)
+  for (const { number } of [earlier, later]) {
+    await store.requestOrThrow('PATCH', `/orders/${number}`, { packed: true })
+    await store.requestOrThrow('DELETE', `/orders/${number}/address`)
+  }
+
+  await store.runOrThrow('down')
+  await store.runOrThrow('restore', 'before-erasure.copy', '--replace')
+  await store.up()
+  await store.reconcile()
+
+  const rebuilt = await store.getOrder(later.number)
+  t.hasStrict(rebuilt, { reference: String(later.number), buyer: null })
+  t.hasStrict(await store.getOrder(earlier.number), { buyer: null })
+})

@@ -77,7 +77,7 @@ t.test(
     t.strictSame(listDirectories(), ['catalog-1', 'order-1'], 'a backup that is unusable changes nothing')
 
     t.equal(await restore.run(), 0)
-    const lostShop = /remains of the lost shop are in (\S+);/.exec(restore.output)?.[1] ?? ''
+    const lostShop = /remains of the lost shop are in (\S+)\n/.exec(restore.output)?.[1] ?? ''
     t.strictSame(listDirectories().slice(0, -1), ['order-1'])
     t.strictSame(readdirSync(lostShop), ['catalog-1', 'order-1'])
     t.equal(readFileSync(join(lostShop, 'order-1/log.ring'), 'utf8'), 'newest orders')

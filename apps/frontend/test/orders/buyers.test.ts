@@ -55,6 +55,21 @@ t.test("Stripe's details undo neither a correction nor an erasure, whichever com
   )
 })
 
+t.test(
+  'an order that is rebuilt from Stripe stays without its buyer if they were erased from the lost one',
+  async t => {
+    const { buyers, ...shop } = await Shop.open()
+    await buyers.erase(1, undefined)
+
+    await buyers.saveCheckout(1101, { ...checkout, originalNumber: 1 })
+    t.hasStrict(await buyers.get(1101), { isErased: true, buyer: null, country: 'DE' })
+    t.notMatch(String(shop.state.records.bodies.get(`${recordPaths.buyers}11`)), 'Anna')
+
+    await buyers.saveCheckout(1102, { ...checkout, originalNumber: 2 })
+    t.equal((await buyers.get(1102))?.buyer?.name, anna.name)
+  },
+)
+
 t.test('text from Stripe becomes one line', async t => {
   const { buyers } = await Shop.open()
 

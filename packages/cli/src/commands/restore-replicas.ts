@@ -66,7 +66,9 @@ async function prepareSetAside(
 
   const message =
     purpose === 'create'
-      ? `the remains of the lost shop are in ${fullPath}; delete them once you no longer need them`
+      ? `the remains of the lost shop are in ${fullPath}`
       : `the shop's previous orders are in ${shellQuote(fullPath)}; the backup lacks ${missingCount} of them`
-  return { path, messages: [message] }
+  const advice =
+    "that directory is a backup which erasing a customer doesn't reach, so delete it once you don't need it"
+  return { path, messages: [message, advice] }
 }

@@ -38,8 +38,7 @@ export async function rehearseRestore(request: RestoreRequest, dataDirectory: st
     for await (const lines of archivedLog) await writeLog(lines)
   }
 
-  // The staging directory holds the log once, plus a copy for each replica.
-  assertFreeSpace(dataDirectory, (replicas + 1) * logBytes + replicas * bodyBytes, 'the new order logs')
+  assertFreeSpace(dataDirectory, replicas * (logBytes + bodyBytes), 'the new order logs')
 }
 
 export function assertFreeSpace(directory: string, neededBytes: number, purpose: string): void {

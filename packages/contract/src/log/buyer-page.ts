@@ -11,7 +11,7 @@ export interface BuyerMessage {
   readonly text: string
 }
 
-/** What is stored about one order's buyer. An erased entry is a tombstone (see `eraseBuyer`). */
+/** What is stored about one order's buyer. An erased entry is a tombstone (see `createTombstone`). */
 export interface BuyerEntry {
   /** Until `hasCheckout` is set, this has only the members that staff have entered. */
   readonly buyer?: Partial<Buyer>
@@ -39,6 +39,15 @@ export type BuyerPage = ReadonlyMap<number, BuyerEntry>
 /** The path of the record that has this order's buyer. */
 export function getBuyerPagePath(orderNumber: number): string {
   return recordPaths.buyers + Math.floor(orderNumber / ordersPerBuyerPage)
+}
+
+/** What is left of an erased entry: the country, which the tax report needs, and what isn't personal. */
+export function createTombstone(entry: BuyerEntry): BuyerEntry {
+  return { isErased: true, country: getSaleCountry(entry), terms: entry.terms, history: entry.history }
+}
+
+export function getSaleCountry({ buyer, country, saleCountry }: BuyerEntry): string | undefined {
+  return saleCountry ?? buyer?.address?.country ?? country
 }
 
 export function encodeBuyerPage(page: BuyerPage): Buffer {

@@ -1,4 +1,4 @@
-import { type BuyerChange, type Clock, getBuyerPagePath, type WithdrawnItems } from '@bazaar/contract'
+import { type BuyerChange, type Clock, createTombstone, getBuyerPagePath, type WithdrawnItems } from '@bazaar/contract'
 import pMap from 'p-map'
 import {
   type Author,
@@ -69,7 +69,14 @@ export class BuyerDirectory {
   async saveCheckout(number: number, details: CheckoutDetails): Promise<void> {
     // A complete entry stays complete, so even an outdated page can rule out a write.
     const { entries } = await this.pages.read(getBuyerPagePath(number))
-    if (!isComplete(entries.get(number))) await this.pages.edit(number, entry => addCheckout(entry, details))
+    if (isComplete(entries.get(number))) return
+
+    // A buyer who was erased from a lost order must not come back with the order that replaces it.
+    const original = details.originalNumber === undefined ? null : await this.get(details.originalNumber)
+    await this.pages.edit(number, entry => {
+      const completed = addCheckout(entry, details)
+      return original?.isErased ? createTombstone(completed) : completed
+    })
   }
 
   /** `by` is the name of the token. @throws BazaarError `WRONG_STATE` if the buyer has been erased */

@@ -6,6 +6,8 @@ import {
   type BuyerEntry,
   type BuyerHistoryEntry,
   type BuyerMessage,
+  createTombstone,
+  getSaleCountry,
   maxBuyerFieldLength,
   maxPartialWithdrawals,
   type OrderTerms,
@@ -60,6 +62,8 @@ export interface CheckoutDetails {
   readonly language: string | null
   readonly orderUrl: string | null
   readonly terms?: OrderTerms | undefined
+  /** The number that the order had before it was lost, if it was rebuilt from Stripe. */
+  readonly originalNumber?: number
 }
 
 /** When a change is made, and by whom. */
@@ -71,7 +75,7 @@ export function toBuyerRecord(entry: BuyerEntry): BuyerRecord {
     ...(entry.payerName && { payerName: entry.payerName }),
     note: entry.note ?? null,
     isErased: entry.isErased === true,
-    country: getCountry(entry) ?? null,
+    country: getSaleCountry(entry) ?? null,
     language: entry.language ?? null,
     orderUrl: entry.orderUrl ?? null,
     ...(entry.terms && { terms: entry.terms }),
@@ -121,7 +125,7 @@ export function correctBuyer(
   if (buyer.address?.country === entry.buyer?.address?.country) return { ...entry, buyer, history }
 
   // Sending a replacement to another country doesn't move the sale there in the tax report.
-  return { ...entry, buyer, history, saleCountry: isForReplacement ? getCountry(entry) : undefined }
+  return { ...entry, buyer, history, saleCountry: isForReplacement ? getSaleCountry(entry) : undefined }
 }
 
 /** @throws BazaarError `WRONG_STATE` if the buyer has been erased */
@@ -178,16 +182,11 @@ export function hasDataToErase({ isErased, withdrawnItems }: BuyerEntry | BuyerR
   return !isErased || withdrawnItems !== undefined
 }
 
-/** Returns a tombstone. It keeps the country, which the tax report needs, and the terms, which aren't personal. */
 export function eraseBuyer(entry: BuyerEntry, author: Author): BuyerEntry {
   if (!hasDataToErase(entry)) return entry
 
   const history = appendHistory(entry, { type: 'erased', ...author })
-  return { isErased: true, country: getCountry(entry), terms: entry.terms, history }
-}
-
-function getCountry({ buyer, country, saleCountry }: BuyerEntry): string | undefined {
-  return saleCountry ?? buyer?.address?.country ?? country
+  return { ...createTombstone(entry), history }
 }
 
 function assertNotErased({ isErased }: BuyerEntry): void {

@@ -54,7 +54,8 @@ export class CheckoutImport {
   async save({ number, payment }: StoreOrder, session: CheckoutSession): Promise<void> {
     if (!isCompleted(session) || payment.isVoid) return
 
-    const details = toCheckoutDetails(session)
+    const originalNumber = Number(session.metadata.order ?? number)
+    const details = { ...toCheckoutDetails(session), ...(originalNumber !== number && { originalNumber }) }
     try {
       await this.#deps.buyers.saveCheckout(number, details)
     } catch (error) {
