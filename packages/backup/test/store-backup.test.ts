@@ -63,6 +63,23 @@ t.test("a verified backup replaces the shop's expired ones and the remains of a 
   t.equal(cleanupProblem, null)
 })
 
+t.test('only the three latest backups keep their changes', async t => {
+  const { destination, list } = setUp(t)
+  const nameFolder = (sequence: number, id = shopId) => nameBackup(sequence, id).replace('.jsonl', '.changes')
+  const kept = [nameFolder(3), nameFolder(4), nameFolder(2, 'ffffffffffff'), 'photos.changes']
+
+  // The first folder's backup is already gone.
+  for (const name of [nameFolder(0), nameFolder(1), nameFolder(2), ...kept]) {
+    await destination.openFolder(name).put('file', Readable.from([Buffer.from('changes')]))
+  }
+
+  await storeBackup(destination, series, produce)
+  t.strictSame(
+    list().filter(name => name.endsWith('.changes')),
+    kept.sort(),
+  )
+})
+
 t.test('the number follows the highest one that the shop remembers or the destination has', async t => {
   const { destination } = setUp(t)
   const store = async (lastSequence: number) =>
