@@ -112,7 +112,7 @@ t.test('customers who were erased after a backup stay erased when the shop goes 
   await store.up()
   await store.reconcile()
 
-  const rebuilt = await store.getOrder(later.number)
-  t.hasStrict(rebuilt, { reference: String(later.number), buyer: null })
-  t.hasStrict(await store.getOrder(earlier.number), { buyer: null })
+  t.equal((await store.getOrder(later.number)).reference, String(later.number), 'the later order is rebuilt')
+  for (const { number } of [earlier, later])
+    t.equal(await store.requestOrThrow('GET', `/orders/${number}/address`), null)
 })

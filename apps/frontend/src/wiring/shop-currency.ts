@@ -1,9 +1,9 @@
 import { type Clock, CoalescedCall, type OrderPage, recordPaths, waitAtMost } from '@bazaar/contract'
 import type { OrderQueries } from '../orders/queries.ts'
 import type { CatalogPool } from '../products/catalog-pool.ts'
+import type { RecordStore } from '../records/record-store.ts'
 import type { StoreHooks } from '../store/hooks.ts'
 import { BackgroundTask } from '../tasks/background-task.ts'
-import type { RecordStore } from './record-store.ts'
 
 /** How long a starting frontend waits for a change of currency. After that, the change goes on in the background. */
 const maxLoadWaitMs = 5000
