@@ -162,6 +162,9 @@ function getLostAmount({ amount, currency, balance_transactions: transactions = 
 
   const changes = transactions.map(transaction => {
     if (transaction.currency === currency) return transaction.amount
+
+    // The withdrawal was rounded to the account's currency, so converting it back could miss the disputed amount.
+    if (transaction === withdrawal) return -amount
     return transaction.amount / (transaction.exchange_rate ?? -withdrawal.amount / amount)
   })
   const lost = Math.round(changes.reduce((sum, change) => sum - change, 0))

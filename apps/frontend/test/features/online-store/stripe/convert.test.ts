@@ -20,3 +20,10 @@ t.test('a lost dispute counts only what Stripe kept, in the currency of the paym
     t.equal(toDispute({ ...dispute, balance_transactions: transactions } as never).amount, lost)
   }
 })
+
+t.test("rounding in the account's currency leaves nothing of a dispute that is wholly lost", async t => {
+  // Stripe takes 26.27 EUR for 299.00 SEK, and that converts back to 298.96 SEK.
+  const withdrawal = move(-2627, 'eur', 0.08787)
+  const lost = { ...dispute, amount: 29_900, currency: 'sek', balance_transactions: [withdrawal] }
+  t.equal(toDispute(lost as never).amount, 29_900)
+})
