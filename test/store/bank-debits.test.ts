@@ -156,6 +156,7 @@ t.test(`in any sequence of events, a debit's page, emails and report agree with 
     if (!isPaid) continue
 
     t.hasStrict(await store.getOrder(number), { total: cents / 100, refunded: isRefunded ? cents / 100 : 0 })
+    t.equal((await getBuyerOrder(store, page)).isPaidTooLate ?? false, isRefunded)
     moved.charged += cents
     moved.refunded += getRefundedCents(stripe, page)
     moved.tax += isRefunded ? 0 : tax

@@ -68,3 +68,10 @@ t.test('an order without a payment says what became of its bank debit', async t 
   )
   t.equal(describe({ hasDebitFailed: true }), 'Your payment didn’t go through. You weren’t charged.')
 })
+
+t.test('a pending debit promises no reservation, because it can outlast one', async t => {
+  t.strictSame(describeOrderStatus({ state: 'unpaid', isSlow: true, withdrawals: [] } as never), [
+    'Thank you! We got your order.',
+    'Your bank needs a few days to process the payment.',
+  ])
+})

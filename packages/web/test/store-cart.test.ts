@@ -455,13 +455,23 @@ t.test('an order link that was cut off counts as missing without a request', asy
 t.test('an order is polled every two seconds until its payment has an outcome, and then less often', async t => {
   const wait = showTab(t)
   updateCart(leftCheckout)
-  const { requests } = mockApi(describeOrder({ state: 'unpaid' }), describeOrder({ state: 'refunded' }))
+  const late = describeOrder({ state: 'refunded', isPaidTooLate: true })
+  const { requests } = mockApi(describeOrder({ state: 'unpaid' }), late)
   void pollCheckoutOrder('cs_1')
   await wait(2)
   t.strictSame([checkoutOrder.value.state, wasPaidTooLate.value], ['refunded', true])
 
   await wait(59)
   t.equal(requests.length, 2)
+})
+
+t.test("an order that was paid in time and then refunded doesn't count as paid too late", async t => {
+  const wait = showTab(t)
+  updateCart(leftCheckout)
+  mockApi(describeOrder({ state: 'refunded' }))
+  void pollCheckoutOrder('cs_1')
+  await wait(1)
+  t.strictSame([checkoutOrder.value.state, cart.value.page, wasPaidTooLate.value], ['refunded', undefined, false])
 })
 
 t.test('a store opens at its launch time without asking the server', async t => {

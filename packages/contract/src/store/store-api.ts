@@ -154,6 +154,7 @@ export const BuyerOrder = Type.Object(
       'A bank debit is pending, which takes several days. If `state` is `ended`, it is refunded once it arrives.',
     ),
     hasDebitFailed: optional(Type.Boolean(), 'True if the bank debit has failed.'),
+    isPaidTooLate: optional(Type.Boolean(), 'True if the payment arrived after the items had been released.'),
     total: member(Type.Number(), 'The total of the lines and extras.'),
     isTotalEstimated: optional(
       Type.Boolean(),

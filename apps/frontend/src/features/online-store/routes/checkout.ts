@@ -239,6 +239,7 @@ function toBuyerOrder(order: StoreOrder, record: BuyerRecord | null, settings: S
     refunded,
     refundedOutside: Math.max(0, sumAmounts([refunded, -sumStripeRefunds(order)])) || undefined,
     ...(state === 'refunded' && { pendingRefunds: sumUnfinishedRefunds(order, Date.now()) }),
+    ...(state === 'refunded' && !wasPaid(order) && { isPaidTooLate: true }),
     withdrawnAt: payment.withdrawnAt ?? null,
     withdrawals: describeWithdrawals(payment, record?.withdrawnItems),
     tax: payment.tax ?? 0,
