@@ -36,7 +36,7 @@ export const maxOrdersPerPage = 1000
 /** How many orders the admin looks up by number with one request. Some proxies reject a query longer than 2 kB. */
 export const maxOrdersPerLookup = 250
 
-/** How many tracking numbers one request can look up. Even the longest ones then fit into such a query. */
+/** How many tracking numbers one request can look up. Even the longest ones then fit into a query of 2 kB. */
 export const maxTrackingNumbersPerLookup = 25
 
 /** Pages of products aren't cached, so they must be small. */

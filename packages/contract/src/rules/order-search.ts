@@ -45,8 +45,9 @@ export interface SearchWord {
   readonly orderNumber: number | null
   /** Takes the result of `describeReferences`. */
   readonly isInReferences: (text: string) => boolean
-  /** These two take a result of `toSearchText`. */
+  /** Takes a result of `toSearchText`. */
   readonly isInNote: (text: string) => boolean
+  /** Takes a result of `toSearchText`. Plurals and padded barcodes match too. */
   readonly isInProduct: (text: string) => boolean
   readonly isInBuyer: (buyer: BuyerText) => boolean
 }

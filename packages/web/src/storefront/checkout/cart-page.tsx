@@ -30,7 +30,8 @@ export function CartPage() {
     const refresh = async () => {
       if (hasAddLink()) await firstCheck.then(followAddLink)
 
-      // Without loading the stock in between, the units that an ended checkout released would look like someone else's.
+      // The stock is loaded before a closed checkout is forgotten. In the old stock, the units that it has released
+      // would look like another customer's reservation.
       const hasClosed = isCartLoaded.value && checkoutStatus.value === 'none' && (await hasPreviousCheckoutClosed())
       await loadCartItems()
       if (hasClosed) await check()

@@ -32,7 +32,7 @@ export async function checkPreviousCheckout(shouldShowOrder: boolean): Promise<v
   if (error?.reason === 'ORDER_NOT_FOUND' && isCurrent()) clearCheckoutSession()
 }
 
-/** Whether it's time for `checkPreviousCheckout`. Pages poll this instead, because that can cost a read from Stripe. */
+/** Whether the session can't be paid anymore. Unlike `checkPreviousCheckout`, this never costs a read from Stripe. */
 export async function hasPreviousCheckoutClosed(): Promise<boolean> {
   const { page: sessionId } = cart.value
   if (sessionId === undefined) return false
