@@ -211,8 +211,8 @@ t.test("the order app's main.ts imports only the index.ts of postgres-log, and l
 
 t.test('every import is relative, a declared dependency, or a module with the node: prefix', async t => {
   assertNoViolations(t, ({ workspace, imports }) => {
-    const { dependencies, devDependencies, optionalDependencies } = readManifest(workspace)
-    const declaredPackages = Object.keys({ ...dependencies, ...devDependencies, ...optionalDependencies })
+    const { dependencies, devDependencies, optionalDependencies, imports: aliases } = readManifest(workspace)
+    const declaredPackages = Object.keys({ ...dependencies, ...devDependencies, ...optionalDependencies, ...aliases })
 
     return imports.filter(name => !/^(?:\.|node:)/.test(name) && !declaredPackages.includes(getPackageName(name)))
   })
