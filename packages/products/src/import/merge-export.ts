@@ -89,8 +89,7 @@ class ExportMerger {
       if (current === undefined || edited.has(column)) continue
 
       const value = values[column.heading] ?? ''
-      if (!matchesChecksum(column, value, checksums?.getCell(column)))
-        this.notes.push([this.#describeKept(place), sku])
+      if (!matchesChecksum(column, value, checksums?.getCell(column))) this.notes.push([this.#describeKept(place), sku])
       if (column.isOfListing) cells[place] = ''
       else if (!numberFields.includes(column.field)) cells[place] = String(value)
     }
