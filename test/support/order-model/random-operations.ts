@@ -90,12 +90,15 @@ class RandomOperations {
   countStock(): Operation {
     const dice = this.#dice
     const product = this.#model.products.get(dice.pick(skus))
-    const seen = Math.max(0, this.#model.countOnHand(product) + dice.pick([0, 0, 2]))
+    const soldMeanwhile = dice.pick([0, 0, 2])
+    const seen = Math.max(0, this.#model.countOnHand(product) + soldMeanwhile)
+    // No lookup has returned a made-up `seen`. Without a guard, the shop would take it for one from before a count.
+    const guard = soldMeanwhile > 0 ? product.counts : undefined
     return createProductChange(correctStock, 'POST', product.name, {
       seen,
       counted: Math.max(0, seen + dice.integer(-4, 3) - dice.pick([0, product.quantity])),
       allowShortage: dice.maybe(0.7, true),
-      ifCounts: dice.maybe(0.3, Math.max(0, product.counts - dice.integer(0, 1))),
+      ifCounts: dice.maybe(0.3, Math.max(0, product.counts - dice.integer(0, 1))) ?? guard,
       ifCorrections: dice.maybe(0.3, Math.max(0, product.corrections - dice.integer(0, 1))),
     })
   }
