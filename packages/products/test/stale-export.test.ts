@@ -309,3 +309,98 @@ t.test('a photo that the seller removes from the gallery is removed from its var
   const { listings } = await planRows(shop, [{ ...first, 'image URLs': `${shopUrl}/images/a` }, ...others])
   t.strictSame(listings[0].images, [{ id: 'a' }])
 })
+
+/** `order` lists the options that the shop has, by their places in the export. */
+function createTwoOptionShop(order = [0, 1]) {
+  const shop = createShop()
+  const [tee] = shop.listings
+  const options = [{ name: 'Color', values: ['Red'] }, tee.options[0]]
+
+  tee.options = order.map(index => options[index])
+  for (const variant of tee.variants) variant.values = order.map(index => ['Red', ...variant.values][index])
+  return shop
+}
+
+const [redSmall, redMedium, redLarge] = await exportRows(createTwoOptionShop())
+const describeOptions = ({ listings: [tee] }) => [
+  tee.options.map(({ name, values }) => `${name}: ${values}`),
+  tee.variants.map(({ values }) => values.join()),
+]
+
+t.test('an edit stays with its option if the shop has moved that option since the export', async t => {
+  const renamed = { ...redMedium, 'option 2 value': 'Medium' }
+  const reordered = { ...redSmall, 'option 2 name': 'Fit', 'option 2 order': 'L\nM\nS' }
+
+  for (const [order, rows, options, variants] of [
+    [
+      [1, 0],
+      [redSmall, renamed, redLarge],
+      ['Size: S,Medium,L', 'Color: Red'],
+      ['S,Red', 'Medium,Red', 'L,Red'],
+    ],
+    [[1, 0], [renamed], ['Size: S,Medium,L', 'Color: Red'], ['S,Red', 'Medium,Red', 'L,Red']],
+    [
+      [1, 0],
+      [reordered, redMedium],
+      ['Fit: L,M,S', 'Color: Red'],
+      ['S,Red', 'M,Red', 'L,Red'],
+    ],
+    [[1], [redSmall, renamed, redLarge], ['Size: S,Medium,L'], ['S', 'Medium', 'L']],
+  ]) {
+    const shop = createTwoOptionShop(order)
+    applyPlan(shop, await planRows(shop, rows))
+    t.strictSame(describeOptions(shop), [options, variants])
+
+    const { file, listings } = await planRows(shop, rows)
+    t.strictSame([file.errors, listings], [[], []], 'a second import changes nothing')
+  }
+})
+
+t.test('a copied row follows the options that the shop has moved', async t => {
+  const copy = { ...redLarge, name: 'TEE-XL', title: 'Tee - XL', 'option 2 value': 'XL' }
+  for (const rows of [
+    [redSmall, copy],
+    [redSmall, { ...copy, [checksums]: '' }],
+  ]) {
+    t.strictSame(describeOptions(await planRows(createTwoOptionShop([1, 0]), rows)), [
+      ['Size: S,M,L,XL', 'Color: Red'],
+      ['S,Red', 'M,Red', 'L,Red', 'XL,Red'],
+    ])
+  }
+})
+
+t.test('a row that edits an option that the shop has removed is skipped', async t => {
+  const rows = [redSmall, { ...redMedium, 'option 1 value': 'Blue' }]
+  const { file, listings } = await planRows(createTwoOptionShop([1]), rows)
+  t.strictSame(listings, [])
+  t.strictSame(file.errors, ["row 3: the product's options have changed since the export; edit a new export"])
+})
+
+t.test('options that the seller swaps or removes in the file change only once', async t => {
+  const moveOptions = order => row => {
+    const cells = [1, 2].flatMap(number =>
+      ['name', 'value', 'order'].map(part => [
+        `option ${number} ${part}`,
+        row[`option ${order[number - 1] + 1} ${part}`] ?? '',
+      ]),
+    )
+    return { ...row, ...Object.fromEntries(cells) }
+  }
+
+  for (const [columns, order] of [
+    [
+      [1, 0],
+      [1, 0],
+    ],
+    [[1, 2], [1]],
+    [[2, 1], [1]],
+  ]) {
+    const shop = createTwoOptionShop()
+    const rows = [redSmall, redMedium, redLarge].map(moveOptions(columns))
+    applyPlan(shop, await planRows(shop, rows))
+    t.strictSame(describeOptions(shop), describeOptions(createTwoOptionShop(order)))
+
+    const { file, listings } = await planRows(shop, rows)
+    t.strictSame([file.errors, listings], [[], []])
+  }
+})

@@ -20,6 +20,7 @@ import {
   findColumnPlaces,
   readExportedRows,
 } from './exported-rows.ts'
+import { followMovedOptions } from './moved-options.ts'
 import { archivedLabel } from './off-sale.ts'
 
 /** An import recognizes the shop's own images by their paths, so any host will do. */
@@ -29,7 +30,7 @@ const anyShopUrl = 'https://shop.invalid'
 export function mergeExport(table: ProductTable, shop: CurrentShop): { table: ProductTable; notes: ImportNote[] } {
   const places = findColumnPlaces(table)
   const merger = new ExportMerger(table, places, shop)
-  const rows = merger.merge(readExportedRows(table, places, shop))
+  const rows = merger.merge(followMovedOptions(readExportedRows(table, places, shop), places, shop.listings))
 
   return { table: { ...table, rows }, notes: merger.notes }
 }
