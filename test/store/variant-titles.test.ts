@@ -44,6 +44,20 @@ t.test('a product that was renamed while it was archived is restored under its n
   t.strictSame(await restore(), ['Jacket - S', 'Jacket - XL'])
 })
 
+t.test('an archived product whose sizes were all renamed is restored under its new titles', async t => {
+  const { archive, save, restore } = await addProduct('Coat')
+  await save(['S', 'M'], { title: 'Raincoat' })
+  await archive()
+  await save(['36', 'M'])
+  await save(['38', '40'], { title: 'Trench' })
+  t.strictSame(await restore(), ['Trench - 38', 'Trench - 40'])
+
+  const own = await addProduct('Robe', ['Small', 'Medium'])
+  await own.archive()
+  await own.save(['38', '40'])
+  t.strictSame(await own.restore(), ['Robe - Small', 'Robe - Medium'])
+})
+
 t.test('a SKU that rejoins its listing gets the title of its new size', async t => {
   const { path, save } = await addProduct('Shirt')
   await save(['S'])

@@ -197,8 +197,8 @@ export function isAutomaticTitle(title: string, automaticTitle: string): boolean
 
 /**
  * Whether a SKU's title looks like the automatic one from before a renaming, as `Hoodie - L` does for what is now
- * `Hoodie - XL` or `Jacket - L`. `Hoodie - XL (signed)` is the seller's own. This is a guess, because former names
- * aren't stored. The only trace of one is the listing's ID, which was made from its first title.
+ * `Hoodie - XL` or `Jacket - L`. `Hoodie - XL (signed)` is the seller's own. This is a guess. It takes the
+ * listing's ID for a trace of its first title, because the ID was made from that title.
  */
 export function isOutdatedTitle(
   title: string,

@@ -19,6 +19,7 @@ import {
 } from './stored-listing.ts'
 import type { ListingTransaction } from './transaction.ts'
 import { cleanListingLabel, cleanOptions, cleanVariants, validateVariants } from './validation.ts'
+import { listFormerTitles } from './variant-titles.ts'
 import { assertNoSkuGoesOnSale, createListingsForLeavers } from './withheld-skus.ts'
 
 export interface ListingChangeContext {
@@ -54,7 +55,8 @@ export async function applyListingChange(context: ListingChangeContext, change: 
   if (newImageIds.length > 0) await images.retain([...new Set(newImageIds)])
 
   const leavers = existing === undefined ? [] : await createListingsForLeavers(context, existing, listing.variants)
-  transaction.save(listing, hasNewTexts || existing === undefined ? texts : undefined, leavers)
+  const formerTitles = listFormerTitles(context.mirror, before, listing)
+  transaction.save({ ...listing, formerTitles }, hasNewTexts || existing === undefined ? texts : undefined, leavers)
   return listing.id
 }
 

@@ -18,6 +18,8 @@ export interface StoredListing {
   readonly options: readonly ListingOption[]
   readonly variants: readonly ListingVariant[]
   readonly images: readonly string[]
+  /** The automatic titles that its inactive SKUs had before a renaming. A renaming retitles only active SKUs. */
+  readonly formerTitles?: readonly string[] | undefined
   /** The id of the text pack that has its long texts, if it has any. */
   readonly textPack?: string | undefined
 }
@@ -71,6 +73,7 @@ export function encodeListing(listing: StoredListing): string {
     options: options.length > 0 ? options.map(({ name, values }) => ({ name, values })) : undefined,
     variants: variants.map(({ name, values, image }) => ({ name, values, image })),
     images: images.length > 0 ? images : undefined,
+    formerTitles: listing.formerTitles,
     textPack,
   })
 }

@@ -9,6 +9,9 @@ import type { ListingDirectory } from './directory.ts'
 import type { ListingIndex } from './listing-index.ts'
 import type { StoredListing } from './stored-listing.ts'
 
+/** How many characters of former titles a listing keeps, so that its record still fits into a log entry. */
+const maxFormerTitlesLength = 4000
+
 export interface TitleChange {
   readonly name: string
   readonly from: string
@@ -45,6 +48,29 @@ export function findTitleChanges(
   )
 }
 
+/** Returns the `formerTitles` of a listing that is being saved. The oldest titles come first. */
+export function listFormerTitles(
+  mirror: VariantTitleDeps['mirror'],
+  before: StoredListing,
+  { title, variants }: StoredListing,
+): string[] | undefined {
+  const inactive = variants.filter(({ name }) => mirror.findActive(name) === undefined)
+  if (inactive.length === 0) return undefined
+
+  const newTitles = new Map(inactive.map(({ name, values }) => [name, formatVariantTitle(title, values)]))
+  const replaced = before.variants.flatMap(({ name, values }) => {
+    const former = formatVariantTitle(before.title, values)
+    return values.length === 0 || (newTitles.get(name) ?? former) === former ? [] : former
+  })
+
+  let length = 0
+  const titles = [...new Set([...(before.formerTitles ?? []), ...replaced])].filter(former => {
+    length += former.length
+    return length <= maxFormerTitlesLength
+  })
+  return titles.length > 0 ? titles : undefined
+}
+
 /** A renaming skips inactive SKUs, so one that is restored may have missed it. Returns the product afterward. */
 export async function retitleRestoredSku(
   { commands, queries }: Pick<VariantTitleDeps, 'commands'> & { queries: Pick<OrderQueries, 'execute'> },
@@ -54,14 +80,18 @@ export async function retitleRestoredSku(
   const { name, title = name } = product
   const listing = index.findBySku(name)
   const to = findAutomaticTitle(index, name)
-  if (listing === undefined || to === null || !isOutdatedTitle(title, to, listing)) return product
+  if (listing === undefined || to === null || isAutomaticTitle(title, to)) return product
+
+  const retitle = async () => getChangedProduct(await commands.submit(createTitleCommand(name, to)))
+  if (listing.formerTitles?.some(former => isAutomaticTitle(title, former))) return retitle()
+
+  // A listing has no former titles for a SKU that was outside it, or for a renaming under 2.0.
+  if (!isOutdatedTitle(title, to, listing)) return product
 
   // Unlike the catalog's copy, the order service has the titles of the inactive variants too.
   const names = listing.variants.map(variant => variant.name)
   const titles = await queries.execute({ titlesOf: names })
-  if (!usesAutomaticTitles(listing, sku => titles[names.indexOf(sku)] ?? undefined)) return product
-
-  return getChangedProduct(await commands.submit(createTitleCommand(name, to)))
+  return usesAutomaticTitles(listing, sku => titles[names.indexOf(sku)] ?? undefined) ? retitle() : product
 }
 
 /** False if the seller writes the titles, as in `Hoodie - Small` and `Hoodie - Large` for the sizes S and L. */
