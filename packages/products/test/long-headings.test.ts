@@ -204,7 +204,14 @@ t.test("a heading with a unit is a pack's size, unless it's chosen as the stock"
     t.equal((await read(`Name;Price;${heading}\nOil;9;250`, { overrides })).products[0].quantity, 250)
   }
 
-  for (const heading of ['Quantity (ml)', 'Quantity (k.g.)', 'Menge (g.pro Glas)']) {
+  for (const heading of [
+    'Quantity (ml)',
+    'Quantity (k.g.)',
+    'Menge (g.pro Glas)',
+    'Menge (Dose g)',
+    'Quantity (Tin ml)',
+    'Quantity (total g)',
+  ]) {
     await t.rejects(read(`SKU;${heading}\nOIL;250`, { allowStockCount: true }), /no quantity column/, heading)
   }
   for (const heading of split(`Quantity (pcs)|Menge (Stück)|Stock (in store)|In stock|Quantité (à l'unité)

@@ -20,7 +20,7 @@ t.test("a quoted name is read even if its inch marks aren't doubled", async t =>
 })
 
 t.test('a name that only begins with a quotation keeps its marks', async t => {
-  for (const name of ['"Best" mug', '"Yes" or "No"']) {
+  for (const name of ['"Best" mug', '"Yes" or "No"', '"1984" and "Dune"']) {
     t.strictSame((await read(`Name;Price\n${name};9`)).products, [{ name, price: 9 }])
   }
 })

@@ -58,7 +58,8 @@ function isBadlyQuoted(cell: string): boolean {
 
   const isUnbalanced = cell.split('"').length % 2 === 0
   const startsWithQuotation = /^"[^"]*[^"\p{N}\s]"\s/u.test(cell)
-  return isUnbalanced || (cell.trimEnd().endsWith('"') && !startsWithQuotation)
+  const hasTwoQuotations = /^"[^"]+"\s(?:[^"]*\s)?"[^"]+"\s*$/.test(cell)
+  return isUnbalanced || (cell.trimEnd().endsWith('"') && !startsWithQuotation && !hasTwoQuotations)
 }
 
 type CsvRows = readonly (readonly (string | number)[])[]

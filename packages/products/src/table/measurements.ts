@@ -21,8 +21,11 @@ const unitWordPattern = new RegExp(
   'i',
 )
 
-/** These units are also parts of the names of places, as in `Mill Yard`, `Pound Lane`, and `Lager G`. */
-const placeWordPattern = /^(?:yard|pound|foot|pint|[gml]|cc|[mc][lm]|gr|lt|ft)$/i
+/**
+ * These units are also parts of the names of places, as in `Mill Yard`, `Pound Lane`, and `Lager G`. A lowercase
+ * abbreviation, as in `Dose g`, is always a unit.
+ */
+const placeWordPattern = /^(?:[Yy]ard|[Pp]ound|[Ff]oot|[Pp]int|YARD|POUND|FOOT|PINT|[GML]|CC|[MC][LM]|GR|LT|FT)$/
 
 /** Beside one of these words, a unit is still a unit, as in `g pro Glas` and `net weight g`. */
 const unitNeighborPattern = new RegExp(
