@@ -66,7 +66,10 @@ function createDoubtFinder(
   }
 }
 
-/** A product without shipping goes on sale, because it may be a ticket. But Shopify's file marks a download only so. */
+/**
+ * Names the products that need no shipping. They go on sale, because they may be tickets. They get a note, because
+ * Shopify's file has no other mark for a download.
+ */
 export function findDeliveryNotes(table: ProductTable, rows: readonly SelectedRow[]): ImportNote[] {
   if (table.isThirdPartyExport) return []
 

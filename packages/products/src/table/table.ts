@@ -102,7 +102,7 @@ export interface ProductRow {
   getList(column: number): string[]
 }
 
-/** These bypass the cells, since a file has its own way to write numbers. */
+/** Which of a row's numbers are unedited. They aren't written into its cells, whose number format is the file's own. */
 interface UneditedNumbers {
   /** The shop's price, or null if the cell was edited. */
   price: number | null

@@ -9,7 +9,7 @@ export function addExportIdRoutes(app: PublicApp, { shared }: Pick<ClusterRouteD
   const { records } = shared
   const options = { config: { requires: 'read' }, schema: { hide: true } } as const
 
-  // The ID never changes, so only its absence needs the leader's word.
+  // The ID never changes, so this server asks the leader only if it knows of none.
   const readId = async (): Promise<string | null> => {
     await shared.waitUntilLoaded()
     if (records.get(recordPaths.exportId) === undefined) await records.refresh()

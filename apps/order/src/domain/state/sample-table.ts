@@ -75,7 +75,7 @@ export class SampleTable {
     }
   }
 
-  /** A replacement counts as real, because its original may be. */
+  /** Whether the entry has a payment or an own product. A replacement counts too, because its original may be real. */
   #showsRealOrder(entry: OrderLogEvent): boolean {
     if (entry.data?.payment !== undefined || entry.replaces !== undefined) return true
     if (entry.lines.some(({ name, stock }) => stock < 0 && !this.#isSample(name))) return true

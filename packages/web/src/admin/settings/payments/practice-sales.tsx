@@ -47,7 +47,7 @@ async function fetchSampleSales(method: string): Promise<OrderDetails[]> {
   return sales
 }
 
-/** The price doesn't tell, because the Register can change it for one sale. */
+/** A line's price doesn't show whether it was a sample, because the Register can change the price for one sale. */
 const mayBeSample = ({ name, title }: OrderLine): boolean => title === undefined && getSamplePrice(name) !== undefined
 
 interface PracticeSalesProps {
