@@ -49,6 +49,23 @@ t.test('a restricted key is rejected with the permissions that it lacks', async 
   stripe.rule = null
 })
 
+let recountedName = ''
+
+t.test('in test mode, an imported count that equals the stock is saved if the product has sold', async t => {
+  const [sold, unsold] = [await store.addProduct({ quantity: 10 }), await store.addProduct({ quantity: 9 })]
+  const { number } = await buy(store, stripe, sold.cart)
+  await store.requestOrThrow('PATCH', `/orders/${number}`, { packed: true })
+  recountedName = sold.name
+
+  for (const [headings, cells] of [
+    ['SKU,Quantity', '9'],
+    ['SKU,Price,Quantity', '5,9'],
+  ]) {
+    writeFileSync(join(store.directory, 'count.csv'), `${headings}\n${sold.name},${cells}\n${unsold.name},${cells}\n`)
+    t.match(await store.runOrThrow('products', 'import', 'count.csv', '--counted', '--yes'), /\b1 stock count\)/)
+  }
+})
+
 t.test('a live key voids the test orders', async t => {
   const { name, cart } = await store.addProduct({ quantity: 3 })
   const [toShip, shipped] = [await buy(store, stripe, cart), await buy(store, stripe, cart)]
@@ -57,7 +74,7 @@ t.test('a live key voids the test orders', async t => {
   t.equal((await store.getOrder(toShip.number)).payment?.isTest, true)
 
   t.hasStrict(await store.requestOrThrow('PUT', '/store', { key: liveKey }), { isTest: false, hasTestOrders: false })
-  t.equal(await store.getStock(name), 3)
+  t.strictSame([await store.getStock(name), await store.getStock(recountedName)], [3, 9])
   t.equal(stripe.get(unpaid.page).status, 'expired')
   t.equal((await getBuyerOrder(store, toShip.page)).state, 'ended')
   t.strictSame(await store.requestOrThrow('GET', '/orders?packed=false'), [])

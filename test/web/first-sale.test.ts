@@ -174,4 +174,30 @@ t.test("a count's review shows the stock that a delivery since then leads to", a
   t.equal(await shop.getStock('LP'), 22)
 })
 
+t.test('in test mode, a typed or imported count is saved even if it equals the stock', async t => {
+  await api('PUT', '/store', { key: 'sk_test_trial' })
+  await api('PUT', '/products/Pin', { price: 2, quantity: 10 })
+  await api('POST', '/orders', { name: 'Pin', quantity: 1 })
+  const isCount = response => response.url().endsWith('/products/Pin/stock') && response.ok()
+  const expectCount = (action: () => Promise<void>) => Promise.all([page.waitForResponse(isCount), action()])
+
+  await open('products')
+  await page.getByText('No one can pay real money').waitFor()
+  for (const text of ['', '9']) await page.getByLabel('Stock of Pin').fill(text)
+  await expectCount(() => page.keyboard.press('Tab'))
+
+  await open('products/Pin')
+  await page.getByText('No one can pay real money').waitFor()
+  for (const text of ['', '9']) await page.getByRole('textbox', { name: /^Stock/ }).fill(text)
+  await expectCount(save)
+
+  await open('import')
+  const buffer = Buffer.from('SKU,Quantity\nPin,9\nLP,22\n')
+  await page.locator('input[type=file]').setInputFiles({ name: 'count.csv', mimeType: 'text/csv', buffer })
+  await page.getByRole('switch', { name: 'Update stock from the file' }).check()
+  await expectCount(() => click('Import 1 quantity'))
+
+  t.hasStrict(await api('GET', '/products/Pin'), { quantity: 9, counts: 3 })
+})
+
 t.test('no page had an error', async t => t.strictSame(browserErrors, []))

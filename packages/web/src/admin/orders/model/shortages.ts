@@ -4,6 +4,7 @@ import { t } from '../../../shared/i18n.ts'
 import { formatInteger } from '../../state/format.ts'
 import { findKnownSku, knownProducts } from '../../state/listing-state.ts'
 import { indexByName } from '../../state/product-state.ts'
+import { isTestMode } from '../../state/store-info.ts'
 import { getUnreturnedLines } from './order-helpers.ts'
 import { mayBeCountedShort, uncountedProducts } from './uncounted-products.ts'
 
@@ -34,8 +35,13 @@ const shortagesJson = computed(() => {
   return JSON.stringify(list)
 })
 
-/** Whether to save a count that equals the units on hand. It can end a shortage, or the hint of an old short count. */
+/**
+ * Whether to save a count that equals the units on hand. It can end a shortage, or the hint of an old short count. In
+ * test mode, it keeps going live from restocking the test orders that have shipped.
+ */
 export function needsCount(name: string): boolean {
+  if (isTestMode.peek()) return true
+
   const product = findKnownSku(name)?.product
   return shortages.peek().has(name) || (product !== undefined && mayBeCountedShort(product))
 }
