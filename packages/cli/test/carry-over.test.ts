@@ -1,5 +1,7 @@
 import { readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
+import { getBuyerPagePath } from '@bazaar/contract'
+import { rebuiltKeyPrefix } from '@bazaar/contract/log/original-numbers'
 import t from 'tap'
 import { TestRestore } from './restore-fixture.ts'
 
@@ -58,6 +60,24 @@ t.test('the log alone is enough to repeat an erasure, and a number that will be 
 
   t.strictSame(readBody(shop, 'buyers/0'), { 1: { isErased: true, country: 'AT' }, 2: bob })
   t.equal(shop.readLog().records.get('erased/buyers/0')?.value, '[1]')
+})
+
+t.test('a customer who was erased from a rebuilt order is noted under the number that Stripe knows', async t => {
+  const shop = new TestRestore()
+  shop.addOrder(1)
+  const backup = await shop.writeBackup('old.jsonl')
+
+  // The numbers 1 and 3 were issued twice, so they also belong to other customers.
+  const originals = { 1101: 1, 1102: 2, 1103: 3, 1104: 4 }
+  for (const [number, original] of Object.entries(originals)) {
+    shop.addOrder(Number(number), { key: `${rebuiltKeyPrefix}${number}`, reference: String(original) })
+  }
+  shop.addOrder(3)
+  shop.addRecord(`erased/${getBuyerPagePath(1101)}`, '[1101,1102,1103]')
+  await shop.run()
+  await shop.runFrom(backup, '--replace')
+
+  t.equal(shop.readLog().records.get('erased/buyers/0')?.value, '[2]')
 })
 
 t.test("another order with an erased one's number keeps its customer", async t => {

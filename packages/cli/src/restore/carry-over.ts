@@ -88,8 +88,8 @@ async function* repeatErasures(
   readRestored: BodyReader,
   { replaced, nextOrder }: CarryOverOptions,
 ): AsyncIterable<RecordWrite> {
-  for (const [path, erased] of replaced.records.erasures) {
-    const numbers = [...erased].filter(
+  for (const [path, erased] of replaced.listErasures()) {
+    const numbers = erased.filter(
       number => number < (nextOrder ?? Number.POSITIVE_INFINITY) && !replaced.isOtherOrder(number),
     )
     const noted = new Set<number>(JSON.parse(records.get(recordPaths.erasures + path)?.value ?? '[]'))

@@ -2,7 +2,8 @@ import { createReadStream, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
 import { listReplicaDirectories } from '@bazaar/cluster'
-import { decodeLogLine, LineCursor, LineSplitter, type LogEntry } from '@bazaar/contract'
+import { decodeLogLine, getBuyerPagePath, LineCursor, LineSplitter, type LogEntry } from '@bazaar/contract'
+import { getOriginalNumber } from '@bazaar/contract/log/original-numbers'
 import { describeOrder, isNewOrder } from './order-identity.ts'
 import { ReplacedRecords } from './replaced-records.ts'
 
@@ -17,6 +18,8 @@ export class ReplacedOrders {
   readonly records: ReplacedRecords
   readonly #checksumsByNumber = new Map<number, number>()
   readonly #otherOrders = new Set<number>()
+  /** The numbers of rebuilt orders, by their original number. An original that another order has is left out. */
+  readonly #rebuiltNumbers = new Map<number, number[]>()
   /** The checksum of the line that was last read at each index. */
   readonly #lineChecksums: number[] = []
 
@@ -42,6 +45,9 @@ export class ReplacedOrders {
       }
     }
 
+    for (const number of orders.#rebuiltNumbers.keys()) {
+      if (orders.#checksumsByNumber.has(number)) orders.#rebuiltNumbers.delete(number)
+    }
     return orders
   }
 
@@ -50,7 +56,10 @@ export class ReplacedOrders {
   }
 
   observeBackup(entry: LogEntry): void {
-    if (!isNewOrder(entry) || !this.#checksumsByNumber.has(entry.number)) return
+    if (!isNewOrder(entry)) return
+
+    this.#rebuiltNumbers.delete(entry.number)
+    if (!this.#checksumsByNumber.has(entry.number)) return
 
     if (this.#checksumsByNumber.get(entry.number) === crc32(describeOrder(entry))) {
       this.#checksumsByNumber.delete(entry.number)
@@ -63,6 +72,19 @@ export class ReplacedOrders {
   /** Whether the backup has a different order with this number. */
   isOtherOrder(number: number): boolean {
     return this.#otherOrders.has(number)
+  }
+
+  /**
+   * The numbers of the orders whose buyers were erased, by the path of their page of buyers. A rebuilt order also
+   * counts under its original number, because Stripe knows only that one, and the shop may rebuild the order again.
+   */
+  listErasures(): Map<string, number[]> {
+    const erased = new Set(this.records.erasedNumbers)
+    for (const [original, numbers] of this.#rebuiltNumbers) {
+      if (numbers.some(number => erased.has(number))) erased.add(original)
+    }
+
+    return Map.groupBy(erased, getBuyerPagePath)
   }
 
   /** The replicas' logs are nearly the same, so a line is parsed only if it differs from the last one at its index. */
@@ -82,6 +104,10 @@ export class ReplacedOrders {
     }
     if (entry.type === 'records') this.records.add(entry)
     if ('number' in entry) this.lastNumber = Math.max(this.lastNumber, entry.number)
-    if (isNewOrder(entry)) this.#checksumsByNumber.set(entry.number, crc32(describeOrder(entry)))
+    if (!isNewOrder(entry)) return
+
+    this.#checksumsByNumber.set(entry.number, crc32(describeOrder(entry)))
+    const original = 'state' in entry ? getOriginalNumber(entry) : undefined
+    if (original !== undefined) this.#rebuiltNumbers.getOrInsert(original, []).push(entry.number)
   }
 }

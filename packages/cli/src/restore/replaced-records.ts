@@ -6,8 +6,8 @@ import { bodiesDirectoryPath, hashBody } from '@bazaar/data-directory'
 
 /** The records in the logs that a restore replaces. The logs may be damaged, so entries may come in any order. */
 export class ReplacedRecords {
-  /** The numbers of the orders whose buyers were erased, by the path of their page of buyers. */
-  readonly erasures = new Map<string, Set<number>>()
+  /** The numbers of the orders whose buyers were erased. */
+  readonly erasedNumbers = new Set<number>()
   readonly #newest = new Map<string, { term: number; index: number; change: RecordChange }>()
   readonly #dataDirectory: string
 
@@ -44,9 +44,8 @@ export class ReplacedRecords {
     return null
   }
 
-  #addErasures({ path, value = '[]' }: RecordChange): void {
-    const pagePath = path.slice(recordPaths.erasures.length)
-    for (const number of JSON.parse(value)) this.erasures.getOrInsert(pagePath, new Set()).add(number)
+  #addErasures({ value = '[]' }: RecordChange): void {
+    for (const number of JSON.parse(value)) this.erasedNumbers.add(number)
   }
 }
 
