@@ -29,7 +29,7 @@ const expectations: [commandLine: string, status: number, output: RegExp][] = [
   ['orders', 0, /Shopper/],
   ['products export /var/lib/bazaar/products.csv', 0, /^$/],
   ['history Whale', 0, /\b99\b/],
-  ['sales --day today', 0, /Whale/],
+  ['sales --day today', 0, /Shopper/],
   ['clock', 0, /today is /],
   ['token add packer --may orders', 0, /^[\w-]{32,}\n$/],
   [
