@@ -61,3 +61,11 @@ for (const source of ['its snapshot', 'the log']) {
     },
   )
 }
+
+t.test("the online store's list has every public attribute, and no other", async t => {
+  await shop.requestOrThrow('PUT', '/store', { name: 'Night Trains' })
+  const products = await shop.requestOrThrow('GET', '/store/products')
+  for (const [name, [, value]] of Object.entries(examples)) {
+    t.equal(products.find(product => product.name === name)[name], isPublic(name) ? value : undefined)
+  }
+})

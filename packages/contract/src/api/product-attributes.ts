@@ -4,9 +4,9 @@
  *
  * To add one:
  * 1. Add it to `Product` and to `productUpdateFields` in `product.ts`, and to the table below.
- * 2. Run `npm run check`, and add it wherever the type checker asks for it.
- * 3. Older releases would ignore it, so add a log format (see `log-formats.ts`). Make `getMinFormatVersion` return that
- *    format for entries with the attribute.
+ * 2. Run `npm run typecheck`, and add it wherever the type checker asks for it. Only a public one needs that.
+ * 3. Older releases would ignore it, so add a log format, as `log/log-formats.ts` describes. In `log/log-entry.ts`,
+ *    make `getMinFormatVersion` return that format for entries with the attribute. No check reminds you of this step.
  * 4. Give it two examples in `test/api/product-attributes.test.ts`, and run `npm run update-routes`.
  *
  * To show it, start in `packages/web/src/admin/products/editor/product-form.ts` for the editor, in

@@ -1,4 +1,5 @@
-import Type, { type Static } from 'typebox'
+import Type, { type Static, type TProperties, type TSchema } from 'typebox'
+import type { PublicAttributeName } from '../api/product-attributes.ts'
 import { member, optional } from '../util/schema.ts'
 import type { ListingImage } from './image.ts'
 import type { ListingDelivery, ListingOption } from './listing.ts'
@@ -88,7 +89,7 @@ export const StoreProduct = Type.Object(
     picture: optional(Type.String(), "The URL of the variant's image or the cover, relative to the shop's."),
     link: member(Type.String(), "The product page's URL, relative to the shop's."),
     text: optional(Type.String(), `The description, cut to ${maxSkuDescriptionLength} characters.`),
-  },
+  } satisfies Record<PublicAttributeName, TSchema> & TProperties,
   {
     title: 'StoreProduct',
     examples: [{ name: 'TS-M', price: 25, quantity: 38, inBaskets: 2, link: 'p/tour-t-shirt' }],

@@ -1,4 +1,11 @@
-import { BazaarError, CoalescedCall, maxSkuDescriptionLength, recordPaths, truncate } from '@bazaar/contract'
+import {
+  BazaarError,
+  CoalescedCall,
+  maxSkuDescriptionLength,
+  recordPaths,
+  toPublicProduct,
+  truncate,
+} from '@bazaar/contract'
 import type { RecordStore } from '../../../records/record-store.ts'
 import type { ProductImages } from '../images/product-images.ts'
 import type { MirroredProduct } from '../listings/catalog-mirror.ts'
@@ -111,14 +118,16 @@ export class StorefrontList {
     let pieces: Buffer[] = [Buffer.from('{"data":[')]
     let count = 0
 
-    for (const { name, title, price, quantity, perCustomer } of products) {
+    for (const product of products) {
+      const { name, quantity } = product
       const listing = listings.findBySku(name)
       if (listing === undefined || listing.isDraft) continue
 
       const { id, link, variant, image } = listing
       const inBaskets = variant?.inCarts ?? 0
       const picture = this.#getImageUrl(name, image)
-      const json = JSON.stringify({ name, title, price, quantity, perCustomer, inBaskets, picture, link })
+      const publicFields = toPublicProduct(name, { ...product, balance: quantity })
+      const json = JSON.stringify(Object.assign(publicFields, { inBaskets, picture, link }))
       const text = listingTexts.get(id) ?? encodeLastMember(descriptions.get(name))
       pieces.push(Buffer.from(`${count === 0 ? '' : ','}${json.slice(0, -1)}`), text)
 
