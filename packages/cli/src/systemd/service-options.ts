@@ -63,7 +63,8 @@ export function planSettingChanges({ passed, saved, domain, savedDomain }: Servi
     if (input !== undefined) changes[name] = normalizeInput(name, input)
   }
 
-  // Without a value, the shop would go on using the destination that it remembers.
+  // An empty `--backup-to` ends the backups. It's saved as `off`, because a shop that is started without a value uses
+  // the destination that it remembers.
   if (changes.backupTo === '') changes.backupTo = backupOptionOff
 
   const merged = { ...saved, ...changes }

@@ -24,7 +24,8 @@ export async function openConnection(url: string, config: pg.ClientConfig, hurry
   const connect = (url: string): Promise<pg.Client> => connectClient(createClient(url, config), hurry)
   if (!prefersTls(url, config)) return connect(url)
 
-  // `uselibpqcompat` keeps node-postgres from taking `prefer` for `verify-full`. It never falls back by itself.
+  // Without `uselibpqcompat`, node-postgres takes `prefer` for `verify-full`. Even with it, node-postgres never falls
+  // back to a plain connection, so this function does.
   const withMode = (mode: string): string => `${url}${url.includes('?') ? '&' : '?'}uselibpqcompat=true&sslmode=${mode}`
   try {
     return await connect(withMode('prefer'))
