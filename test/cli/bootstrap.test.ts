@@ -50,6 +50,7 @@ const mockBundler = `
 
 const mockNpx = `#!/bin/sh
 case $* in *'store path') echo /store/v11 && exit ;; esac
+case $* in *'config get publicHoistPattern --json') echo '[' && echo '"@bazaar/*", "tap"]' && exit ;; esac
 [ ! -e offline ] || { echo 'npm error code EAI_AGAIN' >&2; exit 7; }
 echo "install $pnpm_config_registry $*" >>"${callLog}"
 sleep 0.2
@@ -210,6 +211,20 @@ t.test('a failed step shows its output, and is retried on the next start', async
   t.equal(readFileSync(projectPath('node_modules/.modules.yaml'), 'utf8'), record, "pnpm's record is as it was")
   unlinkSync(projectPath('offline'))
   t.hasStrict(await runBazaar('up'), { status: 0, stdout: 'ran up\n' })
+})
+
+t.test("pnpm's record gets the current store and hoisted packages, so that pnpm updates in place", async t => {
+  for (const publicHoistPattern of [[], ['@old/*', 'knip']]) {
+    const record = { hoistPattern: ['*'], publicHoistPattern, skipped: ['a'], storeDir: '/store/v10' }
+    writeProjectFile('node_modules/.modules.yaml', JSON.stringify(record, null, 2))
+    writeProjectFile('pnpm-lock.yaml', `lockfile: hoists ${publicHoistPattern}`)
+    t.hasStrict(await runBazaar('up'), { status: 0 })
+    t.strictSame(JSON.parse(readFileSync(projectPath('node_modules/.modules.yaml'), 'utf8')), {
+      ...record,
+      publicHoistPattern: ['@bazaar/*', 'tap'],
+      storeDir: '/store/v11',
+    })
+  }
 })
 
 t.test('without libatomic, the installed Node.js stays, and the message names the package', async t => {
