@@ -6,9 +6,11 @@ export const maxTurnWaitMs = 8000
 interface TurnLimits {
   readonly maxRunning: number
   readonly maxWaiting: number
+  /** What the error calls the waiting work. Defaults to `reads`. */
+  readonly subject?: string
 }
 
-/** Lets only a few reads run at a time, in the order in which they arrive. */
+/** Lets only a few reads or uploads run at a time, in the order in which they arrive. */
 export class TurnQueue {
   readonly #limits: TurnLimits
   readonly #clock: Pick<Clock, 'now'>
@@ -22,15 +24,15 @@ export class TurnQueue {
 
   /** @throws BazaarError `OVERLOADED` if too many reads are waiting, or this one has waited too long */
   async run<Result>(read: () => Promise<Result>): Promise<Result> {
-    const { maxRunning, maxWaiting } = this.#limits
-    if (this.#waiting.length >= maxWaiting) throw createOverloadError()
+    const { maxRunning, maxWaiting, subject = 'reads' } = this.#limits
+    if (this.#waiting.length >= maxWaiting) throw createOverloadError(subject)
 
     const deadline = this.#clock.now() + maxTurnWaitMs
     if (this.#runningCount < maxRunning) this.#runningCount++
     else await new Promise<void>(start => this.#waiting.push(start))
 
     try {
-      if (this.#clock.now() > deadline) throw createOverloadError()
+      if (this.#clock.now() > deadline) throw createOverloadError(subject)
       return await read()
     } finally {
       const startNext = this.#waiting.shift()
@@ -40,6 +42,6 @@ export class TurnQueue {
   }
 }
 
-function createOverloadError(): BazaarError {
-  return new BazaarError('OVERLOADED', 'too many reads are waiting for their turn; try again')
+function createOverloadError(subject: string): BazaarError {
+  return new BazaarError('OVERLOADED', `too many ${subject} are waiting for their turn; try again`)
 }
