@@ -157,3 +157,16 @@ t.test("the shop's first own product takes the samples out of the exports", asyn
   t.match(await exportOrders(), ',void,buy,Tux,')
   t.equal((await shop.requestOrThrow('GET', '/orders/1')).isVoidSample, true)
 })
+
+t.test("while the catalog hangs, saving one's own product holds up no order without a token", async t => {
+  const shop = new TestShop(t)
+  await shop.up('--replicas', '1')
+  await shop.addProduct({ name: 'LP' })
+  const order = async (name: string) => (await shop.requestAsBuyer('POST', '/orders', { name, quantity: 1 })).status
+  t.equal(await order('Tux'), 200)
+
+  await shop.runOrThrow('pause', 'catalog-1')
+  await shop.addProduct({ name: 'CD' })
+  t.strictSame(await Promise.all(['Tux', 'CD', 'Nothing'].map(order)), [200, 401, 404])
+  await shop.runOrThrow('resume', 'catalog-1')
+})

@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises'
 import { BazaarError, type ShopSamples } from '@bazaar/contract'
 import t from 'tap'
 import { SampleTracker } from '../../src/products/sample-tracker.ts'
@@ -50,4 +51,21 @@ t.test("a server that may have missed another's change grants nothing without a 
   const { catalog, tracker } = await setUp()
   Object.assign(catalog, { mayMissChanges: true, samples: new BazaarError('NO_QUORUM', 'no catalog responded') })
   await t.rejects(tracker.readConfirmed(), { reason: 'NO_QUORUM' })
+})
+
+t.test('a change is loaded in the background, for those who only look at the last response', async t => {
+  const changes: Record<string, (tracker: SampleTracker) => void> = {
+    'a title': tracker => tracker.onChange({ ...tux, title: 'Penguin', index: 5 }),
+    'a row in a product list, which looks like a sale': tracker => {
+      tracker.onChange({ ...tux, index: 5 })
+      tracker.onChange({ index: 5 })
+    },
+  }
+
+  for (const [description, change] of Object.entries(changes)) {
+    const { tracker } = await setUp()
+    change(tracker)
+    await setImmediate()
+    t.strictSame(tracker.latest, withoutTux, description)
+  }
 })

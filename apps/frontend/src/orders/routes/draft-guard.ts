@@ -1,6 +1,7 @@
 import { createUnknownProductError, normalizeProductName } from '@bazaar/contract'
 import { LRUCache } from 'lru-cache'
 import type { OrderRouteDeps } from './deps.ts'
+import { findSku } from './find-sku.ts'
 
 /** How many names are remembered to be SKUs. Any other name costs a lookup. */
 const maxKnownSkus = 10_000
@@ -25,11 +26,11 @@ export class DraftGuard {
 
   /** @throws BazaarError `PRODUCT_NOT_FOUND` for a draft, exactly as for a product that doesn't exist */
   async assertPublic(name: string, key: string): Promise<void> {
-    const { drafts, cache, queries } = this.#deps
+    const { drafts, queries } = this.#deps
 
-    const product = await cache.getProduct(name)
-    if (product?.name === name) this.#knownSkus.set(name, true)
-    if (product !== null && !drafts.has(product.name)) return
+    const sku = await findSku(this.#deps, name)
+    if (sku === name) this.#knownSkus.set(name, true)
+    if (sku !== null && !drafts.has(sku)) return
 
     // A retry is let through even if its product has become a draft, because the leader returns the existing order.
     if ((await queries.execute({ key })) === null) throw createUnknownProductError(normalizeProductName(name))

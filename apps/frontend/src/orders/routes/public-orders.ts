@@ -10,6 +10,7 @@ import {
 import type { FastifyReply, FastifyRequest } from 'fastify'
 import { parseIdempotencyKey } from '../../http/idempotency-key.ts'
 import type { OrderRouteDeps } from './deps.ts'
+import { findSku } from './find-sku.ts'
 
 type Deps = Pick<OrderRouteDeps, 'access' | 'cache' | 'drafts' | 'queries' | 'samples'>
 type PlainOrder = OrderRequest & { type: 'buy' | 'sell' }
@@ -55,16 +56,21 @@ export async function authorizePublicRead(
 
 /** Returns the name of the sample that anyone may buy or return with this order, or null if there is none. */
 async function findSample(deps: Deps, { type, name }: PlainOrder, request: FastifyRequest): Promise<string | null> {
-  const { names, hasOwnProducts } = await deps.samples.readConfirmed()
-  const allowed = type === 'sell' && hasOwnProducts ? [] : names
-  if (allowed.includes(name) || (await isRetryOfSampleOrder(deps, name, request))) return name
+  // Only the catalog knows which samples are left, so it's asked only about a sample's name.
+  const isAllowed = async (sku: string) => {
+    if (getSamplePrice(sku) === undefined) return false
+
+    const { names, hasOwnProducts } = await deps.samples.readConfirmed()
+    return names.includes(sku) && !(type === 'sell' && hasOwnProducts)
+  }
+  if ((await isAllowed(name)) || (await isRetryOfSampleOrder(deps, name, request))) return name
 
   // The name may be another spelling of a sample's.
-  const product = await deps.cache.getProduct(name)
-  if (product !== null && allowed.includes(product.name)) return product.name
+  const sku = await findSku(deps, name)
+  if (sku !== null && sku !== name && (await isAllowed(sku))) return sku
 
   // A 401 for a draft would reveal that it exists.
-  const isUnknown = product === null || deps.drafts.has(product.name)
+  const isUnknown = sku === null || deps.drafts.has(sku)
   if (isUnknown && type === 'buy') throw createUnknownProductError(normalizeProductName(name))
   return null
 }
