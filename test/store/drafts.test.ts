@@ -153,6 +153,62 @@ t.test('the public gets events only about public products, live and after a paus
   }
 })
 
+t.test('a stream that resumes after a restart removes a new draft, and names no other', async t => {
+  await saveProduct(shop, 'CD-1')
+  const before = await subscribe(t, shop, '?after=0')
+  await before.readUntil('CD-1')
+  const position = await before.getPosition()
+
+  const options = [{ name: 'Disc', values: ['One', 'Two'] }]
+  const variants = [
+    { name: 'CD-1', values: ['One'] },
+    { name: 'CD-2', values: ['Two'] },
+  ]
+  const { id } = await shop.requestOrThrow('POST', '/listings', { title: 'Box', isDraft: true, options, variants })
+  await saveProduct(shop, 'CD-2')
+  await shop.requestOrThrow('PUT', `/listings/${id}`, { category: 'Music', variants })
+  await shop.runOrThrow('restart', 'frontend-1')
+  await shop.requestOrThrow('POST', '/products/LP-3/stock', { quantity: 1 })
+
+  const events = await (await subscribe(t, shop, `?after=${position}`)).readUntil('LP-3')
+  t.strictSame(
+    events.filter(({ name }) => name.startsWith('CD-')),
+    [{ name: 'CD-1' }],
+  )
+})
+
+t.test('only staff and clients that resume are told of an archived product', async t => {
+  const listNamed = async (query: string, headers?) => {
+    const events = await (await subscribe(t, shop, query, headers)).readUntil('LP-3')
+    return events.filter(({ name }) => name === 'MC-1')
+  }
+
+  const live = await subscribe(t, shop)
+  await saveProduct(shop, 'MC-1')
+  await shop.requestOrThrow('POST', '/products/LP-3/stock', { quantity: 1 })
+  await live.readUntil('LP-3')
+  const position = await live.getPosition()
+
+  await shop.requestOrThrow('DELETE', '/products/MC-1')
+  await shop.requestOrThrow('POST', '/products/LP-3/stock', { quantity: 1 })
+  await live.readUntil('LP-3')
+
+  t.strictSame(await listNamed('?after=0'), [])
+  t.strictSame(await listNamed(`?after=${position}`), [{ name: 'MC-1' }])
+  t.strictSame(await listNamed('?after=0', bearer(shop.adminToken)), [{ name: 'MC-1' }])
+})
+
+t.test('orders are decided while the catalog hangs', async t => {
+  await saveProduct(shop, 'EP-1')
+  await shop.runOrThrow('restart', 'frontend-1')
+  await shop.runOrThrow('pause', 'catalog-1')
+  t.teardown(() => shop.runOrThrow('resume', 'catalog-1'))
+
+  const order = async (name: string) => (await shop.requestAsBuyer('POST', '/orders', { name, quantity: 1 })).status
+  const names = ['EP-1', 'Album EP-1', 'LP-1', 'Album LP-1', 'Nothing']
+  t.strictSame(await Promise.all(names.map(order)), [200, 200, 404, 404, 404])
+})
+
 t.test("a draft's image needs a token, or a URL that can't be derived from the SKU", async t => {
   await saveProduct(shop, 'LP-7')
   await shop.requestOrThrow('PUT', '/products/LP-7/picture', createImage(1000))

@@ -36,6 +36,7 @@ export interface EventSink {
   destroy(): void
   readonly writableLength: number
   once(event: 'drain' | 'close', listener: () => void): unknown
+  off(event: 'drain' | 'close', listener: () => void): unknown
 }
 
 export interface EventBroadcasterDeps extends MissedEventLoaderDeps {
@@ -139,6 +140,7 @@ export class EventBroadcaster implements ChangeFeedListener {
   /** Handles the change feed's first message, and fetches the changes that were missed while the feed was down. */
   onFeedConnected(first: CatalogChange): void {
     if (first.index <= this.#latestIndex) return
+    this.#missedEvents.noteRemoval()
 
     const [oldestUnsent] = this.#pendingChanges.values()
     const sentIndex = oldestUnsent === undefined ? this.#latestIndex : oldestUnsent.firstIndex - 1
@@ -159,9 +161,10 @@ export class EventBroadcaster implements ChangeFeedListener {
   onChange(change: CatalogChange): void {
     if (change.index > this.#latestIndex) this.#latestIndex = change.index
 
+    const { name, price } = change
+    if (name !== undefined && price === undefined) this.#missedEvents.noteRemoval()
     if (this.#subscribers.size === 0) return
 
-    const { name } = change
     if (name === undefined) this.#queueDraftChanges(change.index)
     else if (!this.#deps.getDrafts().has(name)) this.#queue(name, change)
   }
@@ -255,7 +258,13 @@ export class EventBroadcaster implements ChangeFeedListener {
 
 function waitForDrain(sink: EventSink): Promise<void> {
   return new Promise(resolve => {
-    sink.once('drain', resolve)
-    sink.once('close', resolve)
+    const finish = () => {
+      sink.off('drain', finish)
+      sink.off('close', finish)
+      resolve()
+    }
+
+    sink.once('drain', finish)
+    sink.once('close', finish)
   })
 }

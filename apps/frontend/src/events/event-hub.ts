@@ -15,7 +15,7 @@ export class EventHub implements ChangeFeedListener {
     this.positions = deps.positions
     this.#getDrafts = deps.getDrafts
     this.#staff = new EventBroadcaster({ ...deps, getDrafts: () => noDrafts })
-    this.#public = new EventBroadcaster(deps)
+    this.#public = new EventBroadcaster({ ...deps, hidesInactive: true })
   }
 
   get subscriberCount(): number {

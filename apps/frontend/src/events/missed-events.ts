@@ -17,6 +17,8 @@ export interface MissedEventLoaderDeps {
   readonly positions: PositionMap
   /** The products that these clients must not see. */
   readonly getDrafts: () => Drafts
+  /** Whether a client that starts from the beginning gets only the active products. */
+  readonly hidesInactive?: boolean
 }
 
 interface EventChunk {
@@ -29,6 +31,8 @@ interface EventChunk {
 interface MissedEvents {
   readonly index: number
   readonly chunks: EventChunk[]
+  /** The same for a client that starts from the beginning, if that client must get fewer. */
+  readonly firstChunks?: EventChunk[] | undefined
   /** The drafts' `changedAtIndex` when they were left out. */
   readonly draftIndex: number
 }
@@ -65,6 +69,11 @@ export class MissedEventLoader {
     return { ...missed, chunks: [lastId, ...draftChunks, ...missed.chunks] }
   }
 
+  /** Call this when a product may have become inactive. The snapshot would go on naming it to new clients. */
+  noteRemoval(): void {
+    if (this.#deps.hidesInactive) this.#snapshot = null
+  }
+
   async #loadDraftChunks(): Promise<EventChunk[]> {
     const drafts = this.#deps.getDrafts()
     const draftIndex = drafts.changedAtIndex
@@ -89,26 +98,32 @@ export class MissedEventLoader {
       this.#snapshot = await this.#fetchShared(0)
     }
 
-    return { ...this.#snapshot, chunks: this.#snapshot.chunks.filter(({ lastIndex }) => lastIndex > after) }
+    const { chunks, firstChunks = chunks } = this.#snapshot
+    return {
+      ...this.#snapshot,
+      chunks: after === 0 ? firstChunks : chunks.filter(({ lastIndex }) => lastIndex > after),
+    }
   }
 
   #fetchShared(after: number): Promise<MissedEvents> {
-    const pending = this.#pendingFetches.getOrInsertComputed(after, () =>
+    return this.#pendingFetches.getOrInsertComputed(after, () =>
       this.#fetch(after).finally(() => this.#pendingFetches.delete(after)),
     )
-
-    return pending
   }
 
   async #fetch(after: number): Promise<MissedEvents> {
-    const { changedSince, positions, getDrafts } = this.#deps
+    const { changedSince, positions, getDrafts, hidesInactive } = this.#deps
     const { index, data } = await changedSince(after)
 
     const drafts = getDrafts()
     const draftIndex = drafts.changedAtIndex
     const changes = data.filter(({ name = '' }) => !drafts.has(name))
-    const chunks = await formatChunks(changes, change => formatProductEvent(change, positions.toPosition(change.index)))
-    return { index, chunks, draftIndex }
+    const format = (change: CatalogChange) => formatProductEvent(change, positions.toPosition(change.index))
+    const chunks = await formatChunks(changes, format)
+
+    const active = after === 0 && hidesInactive ? changes.filter(({ price }) => price !== undefined) : changes
+    const firstChunks = active.length < changes.length ? await formatChunks(active, format) : undefined
+    return { index, chunks, firstChunks, draftIndex }
   }
 }
 

@@ -12,6 +12,8 @@ export interface Drafts {
    * that was published, and a removal of each public product that became a draft.
    */
   listChanges(after: number, upTo: number): Promise<CatalogChange[]>
+  /** Returns a value that changes whenever a product is added, restored, or published, or becomes a draft. */
+  readRevision(): Promise<string>
   /** Starts to keep track of which products are public. Without this, `listChanges` may lack removals. */
   watch(): void
 }
@@ -21,5 +23,6 @@ export const noDrafts: Drafts = {
   changedAtIndex: 0,
   has: () => false,
   listChanges: async () => [],
+  readRevision: async () => '',
   watch: () => {},
 }

@@ -11,7 +11,7 @@ import { ProductState } from './seen-products.ts'
 /** The longest product list, in bytes, that's parsed to refresh the cache. Longer ones would take too long. */
 const maxParsedListBytes = 100_000
 
-type ProductPage = { data: Product[]; next: string | null }
+export type ProductPage = { data: Product[]; next: string | null }
 
 /** What lists need from the cache of lookups. `ProductCache` describes these members. */
 export interface LookupCache {

@@ -2,6 +2,7 @@ import { setImmediate } from 'node:timers/promises'
 import { BazaarError, maxProductsPerPage, type Product, type ProductPageOptions } from '@bazaar/contract'
 import type { ProductCache } from './cache.ts'
 import type { Drafts } from './drafts.ts'
+import type { ProductPage } from './product-lists.ts'
 
 /** How each product begins in a catalog's list. It can't occur inside a string, where the quotes would be escaped. */
 const productStart = Buffer.from('{"name":"')
@@ -17,6 +18,8 @@ export class PublicProducts {
   readonly #drafts: Drafts
   /** For each complete list that is still in use, the same list without the drafts. */
   readonly #lists = new WeakMap<Buffer, { changedAtIndex: number; json: Promise<Buffer> }>()
+  /** Where each stretch of drafts ends: every active product after a key, up to and including its value, is a draft. */
+  #draftRuns = { revision: '', ends: new Map<string, string>() }
 
   constructor(cache: ProductCache, drafts: Drafts) {
     this.#cache = cache
@@ -56,27 +59,47 @@ export class PublicProducts {
   }
 
   /** Drafts are skipped before the page is cut, so that `next` never names one. */
-  async fetchPage({
-    after,
-    limit,
-  }: Pick<ProductPageOptions, 'after' | 'limit'>): Promise<{ data: Product[]; next: string | null }> {
-    const { lists } = this.#cache
-    const isPublic = ({ name }: Product) => !this.#drafts.has(name)
-
-    let page = await lists.fetchPage({ after, limit })
+  async fetchPage({ after, limit }: Pick<ProductPageOptions, 'after' | 'limit'>): Promise<ProductPage> {
+    const page = await this.#cache.lists.fetchPage({ after, limit })
     if (after !== undefined && this.#drafts.has(after)) {
       throw new BazaarError('INVALID', `after must be the name of a product, got ${JSON.stringify(after)}`)
     }
 
-    let products = page.data.filter(isPublic)
-    while (products.length < limit && page.next !== null) {
-      page = await lists.fetchPage({ after: page.next, limit: maxProductsPerPage })
-      products = [...products, ...page.data].filter(isPublic)
+    const products = page.data.filter(({ name }) => !this.#drafts.has(name))
+    let { next } = page
+    for (let size = limit; products.length < limit && next !== null;) {
+      size = Math.min(2 * size, maxProductsPerPage)
+      const following = await this.#fetchPastDrafts(next, size)
+      products.push(...following.data.filter(({ name }) => !this.#drafts.has(name)))
+      next = following.next
     }
 
     const data = products.slice(0, limit)
-    const hasMore = products.length > limit || page.next !== null
+    const hasMore = products.length > limit || next !== null
     return { data, next: hasMore ? (data.at(-1)?.name ?? null) : null }
+  }
+
+  /** Returns a page that follows `after`. If `after` is a draft, the drafts right after it may be left out. */
+  async #fetchPastDrafts(after: string, limit: number): Promise<ProductPage> {
+    const { lists } = this.#cache
+    if (!this.#drafts.has(after)) return lists.fetchPage({ after, limit })
+
+    const revision = await this.#drafts.readRevision()
+    if (revision !== this.#draftRuns.revision) this.#draftRuns = { revision, ends: new Map() }
+    const { ends } = this.#draftRuns
+
+    const run = [after]
+    for (let size = limit; ; size = maxProductsPerPage) {
+      const last = run.at(-1) as string
+      const start = ends.get(last) ?? last
+      const page = await lists.fetchPage({ after: start, limit: size })
+      const firstPublic = page.data.findIndex(({ name }) => !this.#drafts.has(name))
+      run.push(start, ...page.data.slice(0, firstPublic === -1 ? undefined : firstPublic).map(({ name }) => name))
+      if (firstPublic === -1 && page.next !== null) continue
+
+      for (const name of run) ends.set(name, run.at(-1) as string)
+      return page
+    }
   }
 }
 

@@ -1,4 +1,4 @@
-import { once } from 'node:events'
+import { EventEmitter, once } from 'node:events'
 import { type IncomingMessage, request } from 'node:http'
 import { connect } from 'node:net'
 import { BazaarError, type CatalogChange, PositionMap, type ReadResult } from '@bazaar/contract'
@@ -157,6 +157,17 @@ tap.test('a slow subscriber is disconnected without affecting the others', async
     [true, 0],
     'a browser that comes back does not keep the frontend from stopping',
   )
+})
+
+tap.test('a subscriber that pauses while it catches up leaves no listener behind', async t => {
+  const { events, reads } = setUpBroadcaster()
+  const sink = Object.assign(new EventEmitter(), { writableLength: 0, destroy() {}, write: () => false })
+  const subscribing = events.subscribe(sink, 0)
+  reads[0]?.resolve({ index: 1, data: [tux(1)] })
+  await waitFor('the pause', () => sink.listenerCount('drain') === 1)
+  sink.emit('drain')
+  await subscribing
+  t.strictSame(sink.eventNames(), [])
 })
 
 tap.test('a burst of changes is coalesced into the latest state of each product', async t => {

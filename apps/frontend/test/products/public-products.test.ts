@@ -29,3 +29,32 @@ t.test('a long list stays valid if thousands of products in a row are drafts, or
 
   t.ok((await publicProducts.getListJson()).equals(Buffer.from(JSON.stringify({ data: kept }))))
 })
+
+t.test('a page reads a long stretch of drafts once, until a product in it is restored', async t => {
+  const names = ['A', 'B', ...Array.from({ length: 5000 }, (_, index) => `draft ${index}`), 'C']
+  let readCount = 0
+  const fetchPage = async ({ after, limit }) => {
+    const start = names.indexOf(after) + 1
+    const data = names.slice(start, start + limit).map(name => ({ name }))
+    readCount += data.length
+    return { data, next: start + limit < names.length ? data.at(-1).name : null }
+  }
+
+  let revision = 'first'
+  const drafts = { ...noDrafts, size: 5000, has: name => name.startsWith('draft'), readRevision: async () => revision }
+  const publicProducts = new PublicProducts({ lists: { fetchPage } } as unknown as ProductCache, drafts)
+  const listAfterA = async (limit: number) => {
+    const { data, next } = await publicProducts.fetchPage({ after: 'A', limit })
+    return [...data.map(({ name }) => name), next]
+  }
+
+  t.strictSame(await listAfterA(5), ['B', 'C', null])
+  readCount = 0
+  t.strictSame(await listAfterA(20), ['B', 'C', null])
+  t.equal(readCount, 21)
+
+  names.splice(3000, 0, 'restored')
+  revision = 'second'
+  t.strictSame(await listAfterA(20), ['B', 'restored', 'C', null])
+  t.strictSame(await listAfterA(2), ['B', 'restored', 'restored'])
+})

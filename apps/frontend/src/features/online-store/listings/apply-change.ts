@@ -20,7 +20,7 @@ import {
 import type { ListingTransaction } from './transaction.ts'
 import { cleanListingLabel, cleanOptions, cleanVariants, validateVariants } from './validation.ts'
 import { listFormerTitles } from './variant-titles.ts'
-import { assertNoSkuGoesOnSale, createListingsForLeavers } from './withheld-skus.ts'
+import { assertNoSkuGoesOnSale, createListingsForLeavers, markFormerlyPublic } from './withheld-skus.ts'
 
 export interface ListingChangeContext {
   readonly transaction: ListingTransaction
@@ -109,7 +109,7 @@ function mergeMembers(context: ListingChangeContext, before: StoredListing, chan
 
   const options = change.options === undefined ? before.options : cleanOptions(change.options)
   const images = change.images === undefined ? before.images : [...new Set(change.images)]
-  const variants = mergeVariants(before, change, images)
+  const variants = markFormerlyPublic(context, mergeVariants(before, change, images), isDraft)
 
   const onlySku = options.length === 0 ? variants[0]?.name : undefined
   const skuTitle = onlySku === undefined ? undefined : (context.mirror.findActive(onlySku)?.title ?? title)

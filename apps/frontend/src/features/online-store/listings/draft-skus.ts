@@ -65,6 +65,11 @@ export class DraftSkus implements Drafts {
     return changes
   }
 
+  async readRevision(): Promise<string> {
+    await this.#mirror.catchUp()
+    return `${this.#mirror.revision} ${this.changedAtIndex}`
+  }
+
   watch(): void {
     this.#mirror.waitUntilLoaded().catch(rethrowUnexpected)
   }
@@ -73,6 +78,7 @@ export class DraftSkus implements Drafts {
   #readRecords(paths: readonly string[]): void {
     const { records, isLoaded } = this.#shared
     const before = new Set(paths.flatMap(path => this.#skusByPath.get(path) ?? []))
+    const formerlyPublic = new Set<string>()
     let index = 0
 
     for (const path of paths) {
@@ -85,6 +91,7 @@ export class DraftSkus implements Drafts {
       const skus = listing.variants.map(({ name }) => name)
       if (listing.isDraft) {
         this.#skusByPath.set(path, skus)
+        for (const { name, wasPublic } of listing.variants) if (wasPublic) formerlyPublic.add(name)
       } else if (!isLoaded) {
         // Any listing may have been published while this server was down, and clients may resume from before that.
         for (const name of skus) this.#noteChange(name, version)
@@ -93,7 +100,7 @@ export class DraftSkus implements Drafts {
 
     const after = new Set(paths.flatMap(path => this.#skusByPath.get(path) ?? []))
     for (const name of before) if (!after.has(name)) this.#publish(name, index)
-    for (const name of after) if (!before.has(name)) this.#hide(name, index)
+    for (const name of after) if (!before.has(name)) this.#hide(name, index, formerlyPublic.has(name))
   }
 
   #publish(name: string, index: number): void {
@@ -108,18 +115,18 @@ export class DraftSkus implements Drafts {
     this.changedAtIndex = Math.max(this.changedAtIndex, index)
   }
 
-  #hide(name: string, index: number): void {
+  #hide(name: string, index: number, wasPublic: boolean): void {
     this.#names.add(normalizeProductName(name))
     this.#nameHashes.add(hashProductName(name))
     this.changedAtIndex = Math.max(this.changedAtIndex, index)
 
-    // Only a product that was public needs a removal event, which would otherwise reveal the draft's name. The mirror
-    // is never ahead of the records (see `ListingGate`), so if it has the product, that was public until now.
-    if (this.#mirror.findActive(name) === undefined) {
-      this.#changeIndexes.delete(name)
-    } else {
+    // Only a product that was public needs a removal event, which would otherwise reveal the draft's name. 2.0 doesn't
+    // store `wasPublic`. The mirror is never ahead of the records (see `ListingGate`), so its products were public too.
+    if (wasPublic || this.#mirror.findActive(name) !== undefined) {
       this.#withdrawn.add(name)
       this.#changeIndexes.set(name, index)
+    } else {
+      this.#changeIndexes.delete(name)
     }
   }
 }

@@ -1,5 +1,10 @@
 import type { ListingDelivery, ListingOption, ListingTextName, ListingVariant } from '@bazaar/contract'
 
+export interface StoredVariant extends ListingVariant {
+  /** Only in a draft: the SKU was public before, so clients without a token may be told that it's gone. */
+  readonly wasPublic?: true | undefined
+}
+
 /** A listing without its long texts. Every server keeps all of these in memory. */
 export interface StoredListing {
   readonly id: string
@@ -16,7 +21,7 @@ export interface StoredListing {
   readonly extraShipping: number
   readonly taxCode: string | null
   readonly options: readonly ListingOption[]
-  readonly variants: readonly ListingVariant[]
+  readonly variants: readonly StoredVariant[]
   readonly images: readonly string[]
   /** The automatic titles that its inactive SKUs had before a renaming. A renaming retitles only active SKUs. */
   readonly formerTitles?: readonly string[] | undefined
@@ -71,7 +76,7 @@ export function encodeListing(listing: StoredListing): string {
     extraShipping: listing.extraShipping || undefined,
     taxCode: listing.taxCode ?? undefined,
     options: options.length > 0 ? options.map(({ name, values }) => ({ name, values })) : undefined,
-    variants: variants.map(({ name, values, image }) => ({ name, values, image })),
+    variants: variants.map(({ name, values, image, wasPublic }) => ({ name, values, image, wasPublic })),
     images: images.length > 0 ? images : undefined,
     formerTitles: listing.formerTitles,
     textPack,

@@ -4,7 +4,7 @@ import { isBeforeLaunch } from '@bazaar/contract/store/launch-time'
 import type { CatalogMirror } from './catalog-mirror.ts'
 import type { ListingDirectory } from './directory.ts'
 import { chooseListingId } from './listing-ids.ts'
-import { createUnsavedListing, type StoredListing } from './stored-listing.ts'
+import { createUnsavedListing, type StoredListing, type StoredVariant } from './stored-listing.ts'
 import type { ListingTransaction } from './transaction.ts'
 
 interface Context {
@@ -30,7 +30,7 @@ export async function createListingsForLeavers(
   const remainingSkus = new Set(remaining.map(({ name }) => name))
   const listings = new Map<string, StoredListing>()
 
-  for (const { name } of source.variants) {
+  for (const { name, wasPublic } of source.variants) {
     // An inactive product counts too, because it can be reactivated.
     if (remainingSkus.has(name) || !(await mirror.exists(name))) continue
 
@@ -39,10 +39,27 @@ export async function createListingsForLeavers(
     const id = remaining.length === 0 && source.variants.length === 1 ? source.id : chooseListingId(title, isTaken)
 
     const listing = directory.withSkuImages(createUnsavedListing(id, title, [{ name, values: [] }]))
-    listings.set(id, { ...listing, skuTitle: title, isDraft, opens, taxCode })
+    const variants = listing.variants.map(variant => ({ ...variant, wasPublic }))
+    listings.set(id, { ...listing, variants, skuTitle: title, isDraft, opens, taxCode })
   }
 
   return [...listings.values()]
+}
+
+/** Sets `wasPublic` for the variants of a listing that is about to be saved. */
+export function markFormerlyPublic(
+  { transaction, mirror }: Context,
+  variants: readonly StoredVariant[],
+  isDraft: boolean,
+): StoredVariant[] {
+  const wasPublic = (name: string) => {
+    const source = transaction.findBySku(name)
+    return source?.isDraft
+      ? source.variants.find(variant => variant.name === name)?.wasPublic
+      : mirror.products.has(name)
+  }
+
+  return variants.map(variant => ({ ...variant, wasPublic: (isDraft && wasPublic(variant.name)) || undefined }))
 }
 
 /** A SKU can't keep its own status inside another listing, so a change that would put it on sale has to say so. */
