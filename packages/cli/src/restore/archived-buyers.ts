@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto'
-import { BackupLog, type BackupSink, type LiveRecords, readBackup } from '@bazaar/backup'
+import { type BackupSink, type LiveRecords, UnusableBackupError } from '@bazaar/backup'
 import {
   type BodyRef,
   bodySaltBytes,
@@ -8,7 +8,8 @@ import {
   type RecordChange,
   recordPaths,
 } from '@bazaar/contract'
-import { hashBody } from '@bazaar/data-directory'
+import { decodeBodyLine, hashBody, isBodyLine } from '@bazaar/data-directory'
+import { readBackupLines } from './backup-lines.ts'
 
 /** By body id: what a body has become without the archived buyers, or null if nothing is left of it. */
 export type ReplacedBodies = ReadonlyMap<string, BodyRef | null>
@@ -20,13 +21,18 @@ export async function copyBodiesWithoutArchivedBuyers(
   isArchived: (orderNumber: number) => boolean,
   writeBody: BackupSink['writeBody'],
 ): Promise<ReplacedBodies> {
-  const pathsByBodyId = new Map(records.list().map(({ path, body }) => [body?.id, path]))
+  const recordsByBodyId = new Map(records.list().map(record => [record.body?.id, record]))
   const replaced = new Map<string, BodyRef | null>()
 
-  const copyBody = async (id: string, salted: Buffer) => {
-    const path = pathsByBodyId.get(id)
-    if (path === undefined) return
-    if (!path.startsWith(recordPaths.buyers)) return writeBody(id, salted)
+  const copyBody = async ({ id, salted }: { id: string; salted: Buffer }) => {
+    const record = recordsByBodyId.get(id)
+    if (record === undefined) return
+
+    // A page of buyers gets a new hash, which would hide any damage.
+    if (hashBody(salted) !== record.body?.hash) {
+      throw new UnusableBackupError(`${file} is damaged: it has no intact copy of ${record.path}; nothing was restored`)
+    }
+    if (!record.path.startsWith(recordPaths.buyers)) return writeBody(id, salted)
 
     const page = decodeBuyerPage(salted.subarray(bodySaltBytes))
     const remaining = new Map([...page].filter(([number]) => !isArchived(number)))
@@ -38,8 +44,10 @@ export async function copyBodiesWithoutArchivedBuyers(
     return writeBody(id, newSalted)
   }
 
-  const skip = async () => {}
-  await readBackup(file, new BackupLog(), { writeBody: copyBody, writeLog: skip, appendToStoreFile: skip })
+  for await (const line of readBackupLines(file)) {
+    if (isBodyLine(line)) await copyBody(decodeBodyLine(line))
+  }
+
   return replaced
 }
 

@@ -2,6 +2,7 @@
 import { statfsSync } from 'node:fs'
 import { BackupLog, buildPostRestoreEntries } from '@bazaar/backup'
 import { ClusterError } from '@bazaar/cluster'
+import { ShopTimeline } from '@bazaar/contract'
 import { toDiskSpace } from '@bazaar/data-directory'
 import { formatCount, locateGuide } from '@bazaar/terminal'
 import { archiveOrdersBefore } from './archive.ts'
@@ -29,12 +30,15 @@ export async function rehearseRestore(request: RestoreRequest, dataDirectory: st
   }
 
   const log = new BackupLog()
+  const timeline = new ShopTimeline()
+  log.onEntry = entry => timeline.apply(entry)
   const trailer = await readSource(request, log, { writeBody: addBody, writeLog, appendToStoreFile: addBody })
   buildPostRestoreEntries(log, trailer, nextOrder)
 
   if (archive !== null) {
     logBytes = 0
-    const archivedLog = archiveOrdersBefore(archive.file, archive.since, log.records, pickTermOffset(), async () => {})
+    const backup = { file: archive.file, records: log.records, timeline }
+    const archivedLog = archiveOrdersBefore(backup, archive.since, pickTermOffset(), async () => {})
     for await (const lines of archivedLog) await writeLog(lines)
   }
 
