@@ -35,9 +35,20 @@ export class ReadOnlyFile extends UnsyncedFile {
 
 const maxEntriesPerRead = 100
 
-export function summarizeLog(path: string, log: LogFile): LogSummary {
+/** The orders of the logs that were already parsed, by `identifyLog`. */
+export type KnownOrders = Map<string, OrderSummary>
+
+/** Opening `log` has verified each of its lines. They're parsed only if `knownOrders` doesn't have the same log. */
+export function summarizeLog(path: string, log: LogFile, knownOrders: KnownOrders = new Map()): LogSummary {
   const { lastIndex, lastTerm } = log
-  return { path, lastIndex, lastTerm, ...summarizeOrders(readLogLines(log)) }
+  const orders = knownOrders.getOrInsertComputed(identifyLog(log), () => summarizeOrders(readLogLines(log)))
+  return { path, lastIndex, lastTerm, ...orders }
+}
+
+/** Returns a log's size and last line. Two logs that share an entry are equal up to it (Raft paper, section 5.3). */
+function identifyLog(log: LogFile): string {
+  const { lastIndex } = log
+  return lastIndex === 0 ? '' : `${log.getOffset(lastIndex + 1)} ${log.read(lastIndex, lastIndex)}`
 }
 
 /** Reads the undamaged part of each log that an earlier repair renamed, such as `log.jsonl.corrupt-…`. */

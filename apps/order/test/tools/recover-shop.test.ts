@@ -77,6 +77,15 @@ t.test('a log from another history replaces no other log, although its term is h
   t.strictSame(shop.readLogs(), logs)
 })
 
+t.test('a log that ends like another is still checked for damage', async t => {
+  const shop = createShop(intactLog, intactLog, damageOrder(intactLog, 2))
+  const { status, stdout } = shop.recover()
+
+  t.equal(status, 0)
+  t.match(stdout, /^order-1: 4 orders, .*\norder-2: 4 orders, .*\norder-3: an empty log, non-voting; 1 order, /)
+  t.strictSame(shop.readLogs(), [intactLog, intactLog, intactLog])
+})
+
 t.test('without any log, no file is created', async t => {
   const shop = createShop()
   assertShape(t, shop.recover(), { status: 1, stderr: /nothing can be recovered/ })
