@@ -190,6 +190,20 @@ t.test("what the changes have replaced doesn't come back from the backup", async
   t.notMatch(shop.output, /damaged records|removed\.example/)
 })
 
+t.test("--replace deletes its copy of the backup before it builds the other replicas' files", async t => {
+  const shop = await ShopWithChanges.create()
+  shop.sendOrders(2)
+  await shop.restoreOrders()
+
+  let stagedFiles: string[] = []
+  shop.recover = () => {
+    stagedFiles = readdirSync(join(shop.data, 'restoring'))
+    return 0
+  }
+  await shop.runFrom(shop.root, '--replace', '--until', 'now')
+  t.strictSame(stagedFiles, ['order-1', 'order-2', 'order-3'])
+})
+
 t.test('a shop counts as having all changes only if most of its logs do', async t => {
   const shop = await ShopWithChanges.create()
   shop.sendOrders(2)

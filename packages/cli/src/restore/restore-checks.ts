@@ -1,5 +1,5 @@
 /** Finds out what would make a restore fail, before the shop is closed for it. */
-import { statfsSync } from 'node:fs'
+import { statfsSync, statSync } from 'node:fs'
 import { BackupLog, buildPostRestoreEntries } from '@bazaar/backup'
 import { ClusterError } from '@bazaar/cluster'
 import { ShopTimeline } from '@bazaar/contract'
@@ -7,6 +7,7 @@ import { toDiskSpace } from '@bazaar/data-directory'
 import { formatCount, locateGuide } from '@bazaar/terminal'
 import { archiveOrdersBefore } from './archive.ts'
 import { type RestoreRequest, readSource } from './restore-stream.ts'
+import { downloadedBackupPath } from './restore-targets.ts'
 import { pickTermOffset } from './restored-terms.ts'
 
 const mebibyte = 2 ** 20
@@ -42,7 +43,10 @@ export async function rehearseRestore(request: RestoreRequest, dataDirectory: st
     for await (const lines of archivedLog) await writeLog(lines)
   }
 
-  assertFreeSpace(dataDirectory, replicas * (logBytes + bodyBytes), 'the new order logs')
+  // A downloaded backup is deleted once the first replica's files are written.
+  const replicaBytes = logBytes + bodyBytes
+  const downloadBytes = statSync(downloadedBackupPath(dataDirectory), { throwIfNoEntry: false })?.size ?? 0
+  assertFreeSpace(dataDirectory, Math.max(replicaBytes, replicas * replicaBytes - downloadBytes), 'the new order logs')
 }
 
 export function assertFreeSpace(directory: string, neededBytes: number, purpose: string): void {
