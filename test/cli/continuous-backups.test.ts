@@ -3,7 +3,7 @@ import { mkdirSync, readFileSync, renameSync } from 'node:fs'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
 import { Random } from '../simulation/random.ts'
-import { buyOneUnit } from '../support/buyers.ts'
+import { buyOneUnit, startBuyers } from '../support/buyers.ts'
 import { getModelRuns } from '../support/model-runs.ts'
 import { killIfRunning } from '../support/process-tree.ts'
 import { S3Server, s3SkipReason } from '../support/s3-server.ts'
@@ -219,5 +219,16 @@ t.test('a shop with a backup directory', async t => {
     t.match(await replace('--until', 'now', '--since', '2020-01-01'), /added the changes up to .*\nrestored 3 orders/)
     t.match(await shop.runOrThrow('restore', directory, '--replace', '--data', 'trial'), 'added the changes up to')
     t.match(await shop.runOrThrow('restore', directory, '--replace', '--data', 'trial'), 'left out the changes')
+  })
+
+  await t.test('keeps the orders that arrive during --replace --until now', async t => {
+    await shop.up()
+    await shop.requestOrThrow('POST', '/products/Tux/stock', { quantity: 100_000 })
+    await waitForStoredChanges(shop, directory)
+
+    const buyers = startBuyers(shop.url, 1)
+    const output = await shop.runOrThrow('restore', directory, '--replace', '--until', 'now').finally(buyers.stop)
+    t.ok(buyers.numbers.length > 0)
+    t.match(output, 'the backup lacks 0 of them')
   })
 })
