@@ -189,7 +189,7 @@ t.test('the documented steps archive completed orders and keep everything else e
   )
 
   t.equal(await shop.buy('recent'), recent, 'a retried request does not create a second order')
-  t.equal(await shop.buy('new'), 1101)
+  t.equal(await shop.buy('new'), 101)
 
   await updateOrder(held, { state: 'placed' })
   await updateOrder(toShip, { packed: true })

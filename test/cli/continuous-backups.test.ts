@@ -211,7 +211,7 @@ t.test('a shop with a backup directory', async t => {
     const restored = await restore(t, directory)
     await restored.up()
     t.hasStrict(await restored.getOrder(number), { state: 'placed' })
-    t.equal(await buyOneUnit(restored.url), 2201)
+    t.equal(await buyOneUnit(restored.url), 1201)
   })
 
   await t.test('goes back to the backup with --replace, unless --until asks for the changes', async t => {

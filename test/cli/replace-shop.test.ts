@@ -131,6 +131,13 @@ t.test('a shop in a terminal is left open, and the commands work once it is stop
   t.strictSame(await listNumbers(shop), [1, 2, 3])
 })
 
+t.test('a restore of the history before an archive skips the numbers that the archived shop issues next', async t => {
+  const shop = await createShop(t)
+  await shop.runOrThrow(...archive('archive'))
+  t.hasStrict(await placeOrder(shop), { number: 101 })
+  t.match(await shop.runOrThrow('restore', 'shop.copy', '--data', 'new-disk'), 'the next order gets number 1101,')
+})
+
 t.test('an archive keeps the old logs if one that was set aside has an order that the shop lacks', async t => {
   const shop = await createShop(t)
   await placeOrder(shop)

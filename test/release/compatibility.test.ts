@@ -64,10 +64,10 @@ t.test('the latest release opens what archive and restore --replace write', asyn
 
   await sellInRelease()
   await shop.runOrThrow('archive', '--since', '2020-01-01', 'archive')
-  t.strictSame(await sellInRelease(), [1, 1101])
+  t.strictSame(await sellInRelease(), [1, 101])
 
   await shop.runOrThrow('restore', 'archive/all.copy', '--replace')
-  t.strictSame(await sellInRelease(), [1, 2201])
+  t.strictSame(await sellInRelease(), [1, 1201])
 
   released.dataDirectory = join(released.directory, 'trial')
   await released.runOrThrow('restore', join(shop.directory, 'archive/all.copy'))
