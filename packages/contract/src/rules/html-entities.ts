@@ -8,6 +8,8 @@ const entityPattern = /&#?\w+;/g
  * HTML. An entity needs its semicolon, so a URL such as `?size=2&copy=1` stays as it is.
  */
 export function decodeHtmlEntities(text: string): string {
+  if (!text.includes('&')) return text
+
   return text.replace(entityPattern, entity => {
     // Some exports write an emoji as its two UTF-16 halves, `&#55357;&#56832;`, which HTML doesn't allow.
     const code = Number(entity.slice(1, -1).replace('#', '0'))

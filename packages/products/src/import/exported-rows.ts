@@ -69,9 +69,10 @@ export function readExportedRows(table: ProductTable, places: ColumnPlaces, shop
     const damage = phrase('its checksums were changed; undo that, or clear their cell to import the whole row')
     const row = parsed === 'damaged' ? { ...source, rowError: source.rowError ?? damage } : source
 
-    const isEdited = ([column, place]: [CheckedColumn, number]) =>
-      !matchesChecksum(column, row.cells[place] ?? '', checksums?.getCell(column))
-    const edited = new Set([...places].filter(isEdited).map(([column]) => column))
+    const edited = new Set<CheckedColumn>()
+    for (const [column, place] of places) {
+      if (!matchesChecksum(column, row.cells[place] ?? '', checksums?.getCell(column))) edited.add(column)
+    }
 
     const sku = normalizeProductName(row.get('sku') || row.get('title'))
     const named = [byName.get(sku), bySku.get(sku)].filter(product => product !== undefined)

@@ -189,7 +189,8 @@ class ExportMerger {
   }
 
   #findPlace(field: ProductField, option?: number): number | undefined {
-    return [...this.#places].find(([column]) => column.field === field && column.option === option)?.[1]
+    const column = checkedColumns.find(column => column.field === field && column.option === option)
+    return column && this.#places.get(column)
   }
 
   #toProductRow(merged: MergedRow): ProductRow {

@@ -44,17 +44,19 @@ function findMoves(listing: ShopListing, rows: readonly ExportedRow[], places: C
 
   const countMatches = (from: number, to: number) => {
     const name = listing.options[to - 1]?.name
+    if (name === undefined) return 0
 
     return rows.filter(row => {
       const value = valuesBySku.get(row.product?.name ?? '')?.[to - 1]
       const matches = (field: CheckedColumn['field'], text: string | undefined) => {
         const column = findColumn(field, from)
-        const cell = toCell(text ?? '')
+        const fileCell = row.row.cells[places.get(column) ?? -1]
+        const checksum = row.checksums?.getCell(column)
+        const cell = text && (fileCell || checksum) ? toCell(text) : ''
         if (cell === '') return false
 
         // An edited cell equals the shop's if the file has been imported before.
-        const isApplied = cell === row.row.cells[places.get(column) ?? -1]
-        return isApplied || matchesChecksum(column, cell, row.checksums?.getCell(column))
+        return cell === fileCell || matchesChecksum(column, cell, checksum)
       }
 
       return matches('optionName', name) || matches('optionValue', value)

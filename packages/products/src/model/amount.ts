@@ -24,6 +24,11 @@ export function getUsualDecimalSeparator(currency: string): DecimalSeparator | n
  * `fileSeparator` is the file's decimal separator, if known. It decides whether `1.234` means 1234 or just over 1.
  */
 export function parseAmount(text: string, fileSeparator: DecimalSeparator | null): ParsedAmount | null {
+  // Most amounts are as plain as `12` or `12.50`, and a large import reads each of them several times.
+  if (/^\d+(?:\.\d\d?)?$/.test(text)) {
+    return { value: Number(text), decimalSeparator: text.includes('.') ? '.' : null, currency: '' }
+  }
+
   // NFKC turns full-width digits and no-break spaces into plain ones.
   const normalized = text.normalize('NFKC').replaceAll('−', '-').replaceAll('’', "'").trim()
   const [, prefix = '', digits, suffix = ''] = /^(\D*)(\d(?:.*\d)?)(\D*)$/.exec(normalized) ?? []

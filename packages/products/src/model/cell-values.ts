@@ -7,6 +7,9 @@ export const yesPattern =
 export const noPattern =
   /^(?:n|no|false|nein|falsch|non|faux|falso|nee|onwaar|n[aã]o|ne[ij]?|nie|nu|nem|ei|hayır|falskt?|fałsz|нет)$/i
 
+/** Most cells have only these characters, and are much faster to trim than to clean. */
+const printableAsciiPattern = /^[ -~]*$/
+
 /** Whether a cell says no, also as a number. */
 export const isNoOrZero = (text: string): boolean => noPattern.test(text) || /^0(?:[.,]0+)?$/.test(text)
 
@@ -21,6 +24,8 @@ export function parseWholeNumber(text: string): number {
 
 /** Turns a cell into a single line of visible text, as titles, categories, and option values need it. */
 export function toSingleLine(text: string): string {
+  if (printableAsciiPattern.test(text)) return text.trim()
+
   return normalizeProductName(text.toWellFormed().replaceAll(/\p{Cc}+/gu, ' '))
 }
 
@@ -36,6 +41,8 @@ export function normalizeKeyword(text: string): string {
 
 /** Normalizes the line breaks of a text with several lines, and removes other control characters. */
 export function toMultiline(text: string): string {
+  if (printableAsciiPattern.test(text)) return text.trim()
+
   return text
     .toWellFormed()
     .replaceAll(/\r\n?/g, '\n')

@@ -79,10 +79,15 @@ export function parseChecksums(text: string, exportId: string | null): RowChecks
 
 /** Whether a cell still means what it did when it got this checksum. */
 export function matchesChecksum(column: CheckedColumn, cell: string | number, checksum: string | undefined): boolean {
+  // Most of an export's cells are empty, and need no cleaning.
+  if (cell === '') return checksum === ''
+
   return listMeanings(column, cell).some(meaning => hashText(meaning) === checksum)
 }
 
-const hashCell = (column: CheckedColumn, cell: string | number): string => hashText(listMeanings(column, cell)[0] ?? '')
+function hashCell(column: CheckedColumn, cell: string | number): string {
+  return cell === '' ? '' : hashText(listMeanings(column, cell)[0] ?? '')
+}
 
 /** Spreadsheets rewrite numbers, dates, and line breaks. A text such as `1.200` has more than one meaning. */
 function listMeanings({ field }: CheckedColumn, cell: string | number): string[] {

@@ -110,8 +110,9 @@ export function escapeSpreadsheetText(text: string): string {
 
 /** Reverses `escapeSpreadsheetText`. */
 export function unescapeSpreadsheetText(cell: string): string {
+  if (!cell.startsWith("'")) return cell
+
   const unprefixed = cell.replace(/^'+/, '')
-  const wasEscaped =
-    unprefixed !== cell && [...autoConvertedPatterns, legacyMonthPattern].some(pattern => pattern.test(unprefixed))
+  const wasEscaped = [...autoConvertedPatterns, legacyMonthPattern].some(pattern => pattern.test(unprefixed))
   return wasEscaped ? cell.slice(1) : cell
 }

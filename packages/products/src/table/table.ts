@@ -300,6 +300,8 @@ function createRow(sheet: Sheet, header: HeaderRow, cells: readonly string[], in
     return decodeHtmlEntities(isEscaped ? decodeWooCommerceLines(text, lineBreak) : text)
   }
   const readCell = (field: ProductField | null, column: number): string => {
+    if (cells[column] === '' && priceAt === undefined) return ''
+
     const isPrice = /price$/i.test(field ?? '')
     const cell = priceAt && isPrice ? priceAt(index, column) : cells[column]
     const text = readText(cell, field === 'manufacturer' || field === 'safety' ? '\n' : ' ')
@@ -322,7 +324,10 @@ function createRow(sheet: Sheet, header: HeaderRow, cells: readonly string[], in
     cells,
     withCells: others => createRow(sheet, header, others, index),
     getAll,
-    get: field => getAll(field)[0] ?? '',
+    get: field => {
+      const [column] = getColumns(field)
+      return column === undefined ? '' : readCell(field, column)
+    },
     getSource: field => unescapeSpreadsheetText(cells[columns[field][0] ?? -1] ?? ''),
     getCell: column => readCell(null, column),
     getList: column => splitWooCommerceList(readText(cells[column])),
