@@ -222,6 +222,8 @@ t.test('a shop with a backup directory', async t => {
   })
 
   await t.test('keeps the orders that arrive during --replace --until now', async t => {
+    // The shop's own teardown stops only the process that ran in the foreground.
+    t.teardown(() => shop.run('down'))
     await shop.up()
     await shop.requestOrThrow('POST', '/products/Tux/stock', { quantity: 100_000 })
     await waitForStoredChanges(shop, directory)
