@@ -211,6 +211,10 @@ t.test("a heading with a unit is a pack's size, unless it's chosen as the stock"
     'Menge (Dose g)',
     'Quantity (Tin ml)',
     'Quantity (total g)',
+    'Quantity (Fabric yard)',
+    'Quantity (Fabric Yard)',
+    'Quantity (half pound)',
+    'Quantity (pint glass)',
   ]) {
     await t.rejects(read(`SKU;${heading}\nOIL;250`, { allowStockCount: true }), /no quantity column/, heading)
   }

@@ -23,15 +23,15 @@ const unitWordPattern = new RegExp(
 
 /**
  * These units are also parts of the names of places, as in `Mill Yard`, `Pound Lane`, and `Lager G`. A lowercase
- * abbreviation, as in `Dose g`, is always a unit.
+ * one, as in `Dose g` and `half pound`, is a unit, unless it's a numbered yard such as `yard 2`.
  */
-const placeWordPattern = /^(?:[Yy]ard|[Pp]ound|[Ff]oot|[Pp]int|YARD|POUND|FOOT|PINT|[GML]|CC|[MC][LM]|GR|LT|FT)$/
+const placeWordPattern = /^(?:Yard|Pound|Foot|Pint|YARD|POUND|FOOT|PINT|[GML]|CC|[MC][LM]|GR|LT|FT)$/
 
 /** Beside one of these words, a unit is still a unit, as in `g pro Glas` and `net weight g`. */
 const unitNeighborPattern = new RegExp(
   `^${anyOf(`in en em per pro par por je al a x each of de di net netto gross brutto approx ca square sq cubic linear
     running us uk weight volume length size contents? gewicht inhalt lange poids peso quantity qty stock menge bestand
-    pack bottle jar flasche glas packung`)}$`,
+    pack bottle jar fabric flasche glas packung`)}$`,
   'i',
 )
 
@@ -41,7 +41,7 @@ function removePlaceNames(heading: string): string {
     const words = phrase.split(/ +/).slice(offset === 0 ? 1 : 0)
     const isName = (word = '') => word !== '' && !unitNeighborPattern.test(word) && !unitWordPattern.test(word)
     const isInPlaceName = (word: string, index: number) =>
-      placeWordPattern.test(word) &&
+      (placeWordPattern.test(word) || (word === 'yard' && /^\d+$/.test(words[index + 1] ?? ''))) &&
       !/^\d/.test(words[index - 1] ?? '') &&
       (isName(words[index - 1]) || isName(words[index + 1]))
 
