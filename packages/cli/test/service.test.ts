@@ -1,10 +1,12 @@
 import { lstatSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { shopSettings } from '@bazaar/contract'
+import { forgetBackupOption, readSavedBackupOption, saveBackupOption } from '@bazaar/data-directory'
 import t from 'tap'
 import { createTempDirectory } from '../../../test/support/temp-directory.ts'
 import { serviceCommand } from '../src/commands/service.ts'
 import { upCommand } from '../src/commands/up.ts'
+import { protectSavedBackupOption } from '../src/systemd/backup-access.ts'
 import { renderSite } from '../src/systemd/caddy.ts'
 import { ConfigChanges } from '../src/systemd/config-changes.ts'
 import { parseEnvironmentFile, updateEnvironmentFile } from '../src/systemd/environment-file.ts'
@@ -136,4 +138,16 @@ t.test('reverting an installation restores the files that it changed, and remove
   await changes.revert()
   t.strictSame(readFiles(), { config: 'größe', link: 'größe' })
   t.ok(lstatSync(`${directory}/link`).isSymbolicLink())
+})
+
+t.test('reverting an installation brings back the destination that --backup-to off made the shop forget', async t => {
+  const directory = createTempDirectory()
+  const option = { backupTo: '/mnt/backups', endpoint: '', region: '' }
+  await saveBackupOption(directory, option)
+  const changes = new ConfigChanges()
+
+  await protectSavedBackupOption(directory, changes)
+  await forgetBackupOption(directory)
+  await changes.revert()
+  t.strictSame(await readSavedBackupOption(directory), option)
 })

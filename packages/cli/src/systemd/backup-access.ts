@@ -1,4 +1,5 @@
-import { readSavedBackupOption } from '@bazaar/data-directory'
+import { readSavedBackupOption, saveBackupOption } from '@bazaar/data-directory'
+import type { ConfigChanges } from './config-changes.ts'
 
 /**
  * Returns the destination that a unit's sandbox must allow: the one from `--backup-to`, or else the one that the shop
@@ -9,4 +10,10 @@ export async function findBackupDestination(dataDirectory: string, backupTo: str
 
   const saved = await readSavedBackupOption(dataDirectory).catch(() => null)
   return saved?.backupTo ?? ''
+}
+
+/** A shop forgets its remembered destination once it starts with another `--backup-to`. Reverting brings it back. */
+export async function protectSavedBackupOption(dataDirectory: string, changes: ConfigChanges): Promise<void> {
+  const saved = await readSavedBackupOption(dataDirectory).catch(() => null)
+  if (saved !== null) changes.onRevert(() => saveBackupOption(dataDirectory, saved))
 }

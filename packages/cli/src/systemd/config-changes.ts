@@ -26,6 +26,11 @@ export class ConfigChanges {
     appendFileSync(path, text)
   }
 
+  /** Adds a step that undoes what another process may change because of these changes. */
+  onRevert(undo: () => Promise<void>): void {
+    this.#undoSteps.push(undo)
+  }
+
   async revert(): Promise<void> {
     for (const undo of this.#undoSteps.splice(0).reverse()) await undo()
   }
