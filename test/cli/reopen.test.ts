@@ -46,6 +46,17 @@ t.test('a shop with orders can get its first currency', async t => {
   t.equal((await shop.getOrder(1)).currency, 'CHF')
 })
 
+t.test('up reads its product file in the currency that the shop remembers', async t => {
+  const shop = new TestShop(t, { args })
+  const file = join(shop.directory, 'products.csv')
+  writeFileSync(file, 'sku,title,price\nLP,Night Trains,€24\n')
+  await shop.up('--products', 'products.csv', '--currency', 'EUR')
+
+  writeFileSync(file, 'sku,title,price\nLP,Night Trains,$30\n')
+  await restart(shop, '--products', 'products.csv')
+  t.equal((await shop.requestOrThrow('GET', '/products/LP')).price, 24)
+})
+
 t.test("archive and restore --replace leave a shop open if its product file can't be read anymore", async t => {
   const shop = new TestShop(t, { args })
   const file = join(shop.directory, 'products.csv')

@@ -1,4 +1,5 @@
 import { type Clock, CoalescedCall, type OrderPage, recordPaths, waitAtMost } from '@bazaar/contract'
+import { saveCurrency } from '@bazaar/data-directory'
 import type { OrderQueries } from '../orders/queries.ts'
 import type { CatalogPool } from '../products/catalog-pool.ts'
 import type { RecordStore } from '../records/record-store.ts'
@@ -13,6 +14,7 @@ const ordersPerPage = 100
 export interface ShopCurrencyDeps {
   /** The `--currency` option, or '' if it wasn't given. */
   readonly option: string
+  readonly dataDirectory: string
   readonly records: Pick<RecordStore, 'get' | 'write' | 'index'>
   readonly queries: Pick<OrderQueries, 'execute'>
   readonly catalogs: Pick<CatalogPool, 'read' | 'createDeadline'>
@@ -47,8 +49,16 @@ export class ShopCurrency {
     await waitAtMost(this.#deps.clock, maxLoadWaitMs, applying)
   }
 
-  run(signal: AbortSignal): Promise<void> {
-    return this.#task.retry(() => this.#applyOption.run(), retryPauseMs, signal)
+  async run(signal: AbortSignal): Promise<void> {
+    await this.#task.retry(() => this.#applyOption.run(), retryPauseMs, signal)
+    await this.#task.attempt(() => this.#saveCopy(), signal)
+  }
+
+  /** The copy is empty if an online store has another currency, because the remembered one then no longer applies. */
+  #saveCopy(): Promise<void> {
+    const { records, dataDirectory } = this.#deps
+    const remembered = records.get(recordPaths.currency)?.value
+    return saveCurrency(dataDirectory, remembered === this.current ? remembered : '')
   }
 
   async #apply(): Promise<void> {

@@ -8,7 +8,7 @@ import {
   shopSettings,
   toLocalDate,
 } from '@bazaar/contract'
-import { isClassroomShop, readKeyPairOrSaved } from '@bazaar/data-directory'
+import { isClassroomShop, readKeyPairOrSaved, readSavedCurrency } from '@bazaar/data-directory'
 import type { ProductFile, SkippedProduct } from '@bazaar/products'
 import {
   type ArgumentValues,
@@ -156,14 +156,16 @@ async function readProductOption(
   options: ReturnType<typeof resolveUpOptions>,
 ) {
   const hasStartingStock = args.stock !== undefined || options.isClassroom
+  const currency = options.currency || (await readSavedCurrency(options.data))
+
   return loadSeedProducts(options.products, hasStartingStock, {
     encoding: options.encoding,
     overrides: parseColumnOptions(args.column),
     savedMappings: await loadColumnMappings(options.data),
     // The shop isn't running yet, so it can't be asked for a time zone that was chosen later.
     today: toLocalDate(Date.now(), options.timeZone || getSystemTimeZone()),
-    currency: options.currency,
-    decimals: getCurrencyDecimals(options.currency) ?? undefined,
+    currency,
+    decimals: getCurrencyDecimals(currency) ?? undefined,
   })
 }
 
