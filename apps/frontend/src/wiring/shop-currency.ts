@@ -41,7 +41,7 @@ export class ShopCurrency {
     return getStore().currency ?? records.get(recordPaths.currency)?.value ?? option
   }
 
-  /** Call this once the store is loaded. It waits only for a change, because a first currency already applies. */
+  /** Call this once the store is loaded. It waits only if `--currency` differs from the currency in use. */
   async load(): Promise<void> {
     if (this.current === this.#deps.option) return
 
