@@ -138,6 +138,20 @@ t.test('a restore of the history before an archive skips the numbers that the ar
   t.match(await shop.runOrThrow('restore', 'shop.copy', '--data', 'new-disk'), 'the next order gets number 1101,')
 })
 
+t.test("a restore of the history before an archive rejects the archived shop's event IDs", async t => {
+  const shop = await createShop(t)
+  await shop.runOrThrow(...archive('archive'))
+  await placeOrder(shop)
+  const { position } = (await shop.requestOrThrow('GET', '/events/orders?after=0')).at(-1)
+
+  const restored = new TestShop(t, { environment: { BAZAAR_REPLICAS: '1' } })
+  await restored.runOrThrow('restore', join(shop.directory, 'shop.copy'))
+  await restored.up()
+  await placeOrder(restored)
+  const response = await restored.request('GET', `/events/orders?after=${position}`)
+  assertShape(t, response, { status: 400, error: { message: /no longer exists/ } })
+})
+
 t.test('an archive keeps the old logs if one that was set aside has an order that the shop lacks', async t => {
   const shop = await createShop(t)
   await placeOrder(shop)
