@@ -152,6 +152,22 @@ t.test("a restore of the history before an archive rejects the archived shop's e
   assertShape(t, response, { status: 400, error: { message: /no longer exists/ } })
 })
 
+t.test('after a restore, a client that resumes without a token learns which products are archived', async t => {
+  const shop = await createShop(t)
+  await shop.runOrThrow(...replace())
+  await shop.requestOrThrow('DELETE', '/products/Fox')
+  await placeOrder(shop)
+
+  // The restore has skipped this event ID.
+  const { body } = await fetch(`${shop.url}/events?after=5000`)
+  let text = ''
+  for await (const chunk of body.pipeThrough(new TextDecoderStream())) {
+    text += chunk
+    if (text.includes('"name":"Tux"')) break
+  }
+  t.match(text, /data: \{"name":"Fox","index":\d+\}\n/)
+})
+
 t.test('an archive keeps the old logs if one that was set aside has an order that the shop lacks', async t => {
   const shop = await createShop(t)
   await placeOrder(shop)

@@ -68,8 +68,11 @@ export class EventBroadcaster implements ChangeFeedListener {
     return this.#subscribers.size
   }
 
-  /** Adds a subscriber and sends it the changes after log index `after`, if given. Throws if no catalog responds. */
-  async subscribe(sink: EventSink, after: number | null = null): Promise<void> {
+  /**
+   * Adds a subscriber and sends it the changes after log index `after`, if given. Throws if no catalog responds.
+   * `isNew` means that the client knows no product yet. One that starts over after a restore isn't new.
+   */
+  async subscribe(sink: EventSink, after: number | null = null, isNew = false): Promise<void> {
     if (this.#isClosed) return sink.destroy()
 
     // Changes aren't queued while nobody is subscribed, so the first subscriber has to fetch them.
@@ -82,15 +85,15 @@ export class EventBroadcaster implements ChangeFeedListener {
       return
     }
 
-    await this.#catchUp(sink, after)
+    await this.#catchUp(sink, after, isNew)
   }
 
-  async #catchUp(sink: EventSink, after: number): Promise<void> {
+  async #catchUp(sink: EventSink, after: number, isNew = false): Promise<void> {
     this.#subscribers.set(sink, noLiveChanges)
 
     let sentIndex = after
     while (this.#subscribers.has(sink)) {
-      const { index, chunks } = await this.#missedEvents.load(sentIndex, this.#latestIndex)
+      const { index, chunks } = await this.#missedEvents.load(sentIndex, this.#latestIndex, isNew)
       for (const { bytes } of chunks) {
         if (!this.#subscribers.has(sink)) return
         if (!sink.write(bytes)) await waitForDrain(sink)

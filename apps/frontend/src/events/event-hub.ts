@@ -23,11 +23,15 @@ export class EventHub implements ChangeFeedListener {
   }
 
   /** See `EventBroadcaster.subscribe`. */
-  subscribe(sink: EventSink, after: number | null, { isStaff }: { isStaff: boolean }): Promise<void> {
+  subscribe(
+    sink: EventSink,
+    after: number | null,
+    { isStaff, isNew }: { isStaff: boolean; isNew: boolean },
+  ): Promise<void> {
     if (isStaff) return this.#staff.subscribe(sink, after)
 
     this.#getDrafts().watch()
-    return this.#public.subscribe(sink, after)
+    return this.#public.subscribe(sink, after, isNew)
   }
 
   unsubscribe(sink: EventSink): void {

@@ -17,7 +17,7 @@ export interface MissedEventLoaderDeps {
   readonly positions: PositionMap
   /** The products that these clients must not see. */
   readonly getDrafts: () => Drafts
-  /** Whether a client that starts from the beginning gets only the active products. */
+  /** Whether a new client gets only the active products. */
   readonly hidesInactive?: boolean
 }
 
@@ -31,7 +31,7 @@ interface EventChunk {
 interface MissedEvents {
   readonly index: number
   readonly chunks: EventChunk[]
-  /** The same for a client that starts from the beginning, if that client must get fewer. */
+  /** The chunks without the inactive products, for new clients. Undefined if that leaves nothing out. */
   readonly firstChunks?: EventChunk[] | undefined
   /** The drafts' `changedAtIndex` when they were left out. */
   readonly draftIndex: number
@@ -55,9 +55,9 @@ export class MissedEventLoader {
   }
 
   /** Returns the events after log index `after`. `latestIndex` is the latest log index that the frontend knows. */
-  async load(after: number, latestIndex: number): Promise<MissedEvents> {
+  async load(after: number, latestIndex: number, isNew = false): Promise<MissedEvents> {
     const { getDrafts, positions } = this.#deps
-    const missed = await this.#loadProductChanges(after, latestIndex)
+    const missed = await this.#loadProductChanges(after, latestIndex, isNew)
 
     // A client that starts from the beginning gets every public product, and must not learn a draft's name.
     if (after === 0 || getDrafts().changedAtIndex <= after) return missed
@@ -90,7 +90,7 @@ export class MissedEventLoader {
     return chunks
   }
 
-  async #loadProductChanges(after: number, latestIndex: number): Promise<MissedEvents> {
+  async #loadProductChanges(after: number, latestIndex: number, isNew: boolean): Promise<MissedEvents> {
     if (after > 0 && latestIndex - after <= maxIncrementalEntries) return this.#fetchShared(after)
 
     if (this.#snapshot?.draftIndex !== this.#deps.getDrafts().changedAtIndex) this.#snapshot = null
@@ -101,7 +101,7 @@ export class MissedEventLoader {
     const { chunks, firstChunks = chunks } = this.#snapshot
     return {
       ...this.#snapshot,
-      chunks: after === 0 ? firstChunks : chunks.filter(({ lastIndex }) => lastIndex > after),
+      chunks: isNew && after === 0 ? firstChunks : chunks.filter(({ lastIndex }) => lastIndex > after),
     }
   }
 
