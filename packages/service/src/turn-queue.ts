@@ -22,7 +22,7 @@ export class TurnQueue {
     this.#clock = clock
   }
 
-  /** @throws BazaarError `OVERLOADED` if too many reads are waiting, or this one has waited too long */
+  /** @throws BazaarError `OVERLOADED` if too many calls are waiting, or this one has waited too long */
   async run<Result>(read: () => Promise<Result>): Promise<Result> {
     const { maxRunning, maxWaiting, subject = 'reads' } = this.#limits
     if (this.#waiting.length >= maxWaiting) throw createOverloadError(subject)

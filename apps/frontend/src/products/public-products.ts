@@ -18,7 +18,7 @@ export class PublicProducts {
   readonly #drafts: Drafts
   /** For each complete list that is still in use, the same list without the drafts. */
   readonly #lists = new WeakMap<Buffer, { changedAtIndex: number; json: Promise<Buffer> }>()
-  /** Where each stretch of drafts ends: every active product after a key, up to and including its value, is a draft. */
+  /** `ends` maps a draft's SKU to the last draft before the next public product. It holds for one `revision`. */
   #draftRuns = { revision: '', ends: new Map<string, string>() }
 
   constructor(cache: ProductCache, drafts: Drafts) {

@@ -120,8 +120,8 @@ export class DraftSkus implements Drafts {
     this.#nameHashes.add(hashProductName(name))
     this.changedAtIndex = Math.max(this.changedAtIndex, index)
 
-    // Only a product that was public needs a removal event, which would otherwise reveal the draft's name. 2.0 doesn't
-    // store `wasPublic`. The mirror is never ahead of the records (see `ListingGate`), so its products were public too.
+    // A removal event names its product, so only one that was public gets it. A draft that 2.0 saved lacks `wasPublic`.
+    // It was public if the mirror has it, because the mirror is never ahead of the records (see `ListingGate`).
     if (wasPublic || this.#mirror.findActive(name) !== undefined) {
       this.#withdrawn.add(name)
       this.#changeIndexes.set(name, index)

@@ -19,6 +19,8 @@ export function takeUploadsInTurns(scope: PublicApp): void {
     waitForTurn(reading, async () => {
       const responded = waitForResponse(reply)
       await waitAtMost(systemClock, maxReadingTurnMs, responded)
+
+      // An upload that has arrived is in memory, so it keeps its turn until it's stored.
       if (request.raw.complete) await responded
     }),
   )
