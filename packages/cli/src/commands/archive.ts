@@ -86,13 +86,15 @@ export const archiveCommand = defineCommand({
 
       // A first backup, while the shop still sells, shows whether the archive will work.
       if (isRunning) {
-        await backUp(dataDirectory, file)
+        await backUp(dataDirectory, file, { isShopClosed: false })
         await rehearseRestore(await prepareRequest(), dataDirectory, replicas)
         rmSync(file)
       }
 
       await close()
-      const warnings = await withReplicasOnly(dataDirectory, replicas, () => backUp(dataDirectory, file))
+      const warnings = await withReplicasOnly(dataDirectory, replicas, () =>
+        backUp(dataDirectory, file, { isShopClosed: true }),
+      )
       for (const warning of warnings) console.error(warning)
 
       const request = await prepareRequest()
@@ -167,12 +169,16 @@ async function inNewDirectory<Result>(
 }
 
 /** Returns the backup's warnings. */
-async function backUp(dataDirectory: string, file: string): Promise<readonly string[]> {
+async function backUp(
+  dataDirectory: string,
+  file: string,
+  { isShopClosed }: { isShopClosed: boolean },
+): Promise<readonly string[]> {
   const replicas = connectToReplicas(dataDirectory)
 
   try {
     const summary = await writeOutputAtomically(file, write =>
-      writeBackup(dataDirectory, replicas, write, { progress }),
+      writeBackup(dataDirectory, replicas, write, { progress, isShopClosed }),
     )
     return summary.warnings
   } finally {
