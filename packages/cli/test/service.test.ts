@@ -1,4 +1,4 @@
-import { lstatSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { lstatSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { shopSettings } from '@bazaar/contract'
 import { forgetBackupOption, readSavedBackupOption, saveBackupOption } from '@bazaar/data-directory'
@@ -150,4 +150,29 @@ t.test('reverting an installation brings back the destination that --backup-to o
   await forgetBackupOption(directory)
   await changes.revert()
   t.strictSame(await readSavedBackupOption(directory), option)
+})
+
+t.test('reverting an installation forgets a destination that only the failed service had', async t => {
+  const directory = createTempDirectory()
+  const changes = new ConfigChanges()
+
+  await protectSavedBackupOption(directory, changes)
+  await saveBackupOption(directory, { backupTo: '/mnt/backups', endpoint: '', region: '' })
+  await changes.revert()
+  t.equal(await readSavedBackupOption(directory), null)
+})
+
+t.test("an installation that kept the destination is reverted even if the data directory can't be written", async t => {
+  const directory = createTempDirectory()
+  await saveBackupOption(directory, { backupTo: '/mnt/backups', endpoint: '', region: '' })
+  const unit = `${createTempDirectory()}/bazaar.service`
+  writeFileSync(unit, 'old')
+  const changes = new ConfigChanges()
+
+  await changes.write(unit, 'new', 0o644)
+  await protectSavedBackupOption(directory, changes)
+  // A directory in place of the temporary file makes writes fail, as a full disk does.
+  mkdirSync(`${directory}/backup-to.json.new`)
+  await changes.revert()
+  t.equal(readFileSync(unit, 'utf8'), 'old')
 })

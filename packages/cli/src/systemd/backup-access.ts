@@ -1,4 +1,5 @@
-import { readSavedBackupOption, saveBackupOption } from '@bazaar/data-directory'
+import { isDeepStrictEqual } from 'node:util'
+import { forgetBackupOption, readSavedBackupOption, saveBackupOption } from '@bazaar/data-directory'
 import type { ConfigChanges } from './config-changes.ts'
 
 /**
@@ -12,8 +13,15 @@ export async function findBackupDestination(dataDirectory: string, backupTo: str
   return saved?.backupTo ?? ''
 }
 
-/** A shop forgets its remembered destination once it starts with another `--backup-to`. Reverting brings it back. */
+/** A shop changes its remembered destination as soon as it starts with `--backup-to`. Reverting undoes that. */
 export async function protectSavedBackupOption(dataDirectory: string, changes: ConfigChanges): Promise<void> {
-  const saved = await readSavedBackupOption(dataDirectory).catch(() => null)
-  if (saved !== null) changes.onRevert(() => saveBackupOption(dataDirectory, saved))
+  const read = () => readSavedBackupOption(dataDirectory).catch(() => undefined)
+  const saved = await read()
+  if (saved === undefined) return
+
+  changes.onRevert(async () => {
+    // An unchanged file isn't written again, because a full disk would then keep the unit from being reverted.
+    if (isDeepStrictEqual(await read(), saved)) return
+    await (saved === null ? forgetBackupOption(dataDirectory) : saveBackupOption(dataDirectory, saved))
+  })
 }
