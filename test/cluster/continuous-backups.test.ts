@@ -26,13 +26,12 @@ t.test("the changes go on after the leader's node dies", { skip: s3SkipReason },
   const { servers, findJobRunner } = await startThreeNodes(t, options)
   const leader = await findJobRunner()
   const survivor = servers.find(server => server !== leader)
-  const replicaName = `order-${servers.indexOf(survivor) + 1}`
-  await waitForStoredChanges(survivor, directory, replicaName)
+  await waitForStoredChanges(survivor, directory)
 
   await withQuorum(() => buyOneUnit(survivor.url, 'before'))
   await leader.cutPower()
   await withQuorum(() => buyOneUnit(survivor.url, 'after'))
-  await waitForStoredChanges(survivor, directory, replicaName)
+  await waitForStoredChanges(survivor, directory)
 
   const newServer = new TestShop(t, { environment: options.environment })
   t.match(await newServer.runOrThrow('restore', url), /added the changes up to .*\nrestored 2 orders/)

@@ -2,8 +2,6 @@ import { once } from 'node:events'
 import { globSync } from 'node:fs'
 import { createServer, request } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { OrderClient } from '@bazaar/client'
-import { socketPath } from '@bazaar/data-directory'
 import type { Test } from 'tap'
 import type { S3Server } from './s3-server.ts'
 import type { TestShop } from './test-shop.ts'
@@ -12,22 +10,21 @@ import { waitFor } from './wait.ts'
 /** After several failures in a row, the shop waits a minute before it tries again. */
 const catchUpTimeoutMs = 180_000
 
-/** Waits until the newest backup in `directory` has change files with every entry that this replica has applied. */
-export async function waitForStoredChanges(shop: TestShop, directory: string, replicaName = 'order-1'): Promise<void> {
-  const replica = new OrderClient(socketPath(shop.dataDirectory, replicaName))
-
+/** Waits until the newest backup in `directory` has change files with every entry of the leader's log. */
+export async function waitForStoredChanges(shop: TestShop, directory: string): Promise<void> {
   const hasEveryEntry = async () => {
     const newest = globSync('*.jsonl', { cwd: directory }).sort().at(-1) ?? ''
     const names = globSync(`${newest.replace('.jsonl', '.changes')}/*.jsonl`, { cwd: directory })
     const storedIndex = Math.max(...names.map(name => Number(name.split('-').at(-2))))
-    const status = await replica.status().catch(() => null)
+    const cluster = await shop.request('GET', '/cluster')
+    const leader = cluster.data?.replicas.find(({ role }) => role === 'leader')
     const { data } = await shop.request('GET', '/backups')
 
     const isIdle = data?.destinations.every(({ isRunning, lagSeconds }) => !isRunning && lagSeconds === 0)
-    return isIdle === true && status !== null && storedIndex >= status.lastIndex
+    return isIdle === true && leader !== undefined && storedIndex >= leader.lastIndex
   }
 
-  await waitFor(`the changes to reach ${directory}`, hasEveryEntry, catchUpTimeoutMs).finally(() => replica.close())
+  await waitFor(`the changes to reach ${directory}`, hasEveryEntry, catchUpTimeoutMs)
 }
 
 /** Stands between a shop and its bucket. */
