@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import { asJson } from '../../as-json.ts'
+import { bearer } from '../../test-shop.ts'
 import { getProductPath } from '../operations.ts'
 import type { Model, Product } from '../rules/state.ts'
 import { fromCents, omit } from '../values.ts'
@@ -43,12 +44,21 @@ export async function checkHistories({ shop, model, dice }: Comparison): Promise
   }
 }
 
-/** Reads the stream until it has shown every product as the model has it. */
+/** Only a stream with a token names the inactive products. */
 export async function checkProductEvents({ shop, model }: Comparison): Promise<void> {
-  const expected = {}
-  for (const [name, product] of model.products) expected[name] = product.isActive ? showProduct(product) : { name }
+  const [forStaff, forPublic] = [{}, {}]
+  for (const [name, product] of model.products) {
+    forStaff[name] = product.isActive ? showProduct(product) : { name }
+    if (product.isActive) forPublic[name] = showProduct(product)
+  }
 
-  const response = await fetch(`${shop.url}/events?after=0`, { signal: AbortSignal.timeout(streamTimeoutMs) })
+  await checkProductStream(shop.url, bearer(shop.adminToken), forStaff)
+  await checkProductStream(shop.url, {}, forPublic)
+}
+
+/** Reads the stream until it has shown every product as expected. */
+async function checkProductStream(url: string, headers: Record<string, string>, expected: object): Promise<void> {
+  const response = await fetch(`${url}/events?after=0`, { headers, signal: AbortSignal.timeout(streamTimeoutMs) })
   let text = ''
   try {
     for await (const chunk of response.body.pipeThrough(new TextDecoderStream())) {
