@@ -66,6 +66,9 @@ for (const engine of ['Chromium', 'Firefox', 'WebKit']) {
   t.test(`in ${engine}, a page orders across the leader's death, and follows the stock`, { skip }, async t => {
     const page = await (engine === 'Chromium' ? openChromium(t) : openEngine(t, engine))
     await page.goto(`${origin}/client`)
+
+    // WebKit's driver can end a navigation before the page's module has run.
+    await waitFor('the client to load', () => page.evaluate("return 'BazaarClient' in window"))
     await page.evaluate(startBuying)
 
     const waitForRun = (description, isMet) =>
