@@ -151,9 +151,10 @@ t.test('down finishes the requests in progress before it stops the shop', async 
   const buyers = startBuyers(url, 16)
   t.hasStrict(await run(['down']), { status: 0, stdout: 'stopped\n' })
 
+  // Closing the port resets the connections that are still being made. Those have sent no request.
   const failures = await buyers.stop()
   t.strictSame(
-    failures.filter(failure => !failure.includes('ECONNREFUSED')),
+    failures.filter(failure => !/ connect (ECONNREFUSED|ECONNRESET) /.test(failure)),
     [],
     'every request that was accepted got a response',
   )
