@@ -15,7 +15,10 @@ export const ProductLookup = strictObject({
 
 export type ProductLookup = Static<typeof ProductLookup>
 
-/** Part of a catalog's responses and heartbeats, so that a frontend can tell whether it knows all of the drafts. */
+/**
+ * Where the listings last changed in the log, which a catalog adds to its responses and heartbeats. A frontend whose
+ * records are older than `listingIndex` may not know yet that a product is a draft.
+ */
 export interface ListingPosition {
   /** The log index of the last change to a listing, or a later one. Omitted if no listing has ever changed. */
   listingIndex?: number
