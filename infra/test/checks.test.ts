@@ -23,7 +23,7 @@ const url = `file://${repository}`
 execFileSync('git', ['init', '--quiet', repository])
 
 /** Commits a release that declares this log format, or none if it is null. */
-function commitWithFormat(format: number | null, version = '2.0.0'): string {
+function commitWithFormat(format: number | null, version = '3.0.0'): string {
   writeFileSync(join(repository, 'package.json'), JSON.stringify({ version, newestLogFormat: format ?? undefined }))
 
   const author = ['-c', 'user.name=Test', '-c', 'user.email=test@localhost', '-c', 'commit.gpgsign=false']
@@ -64,22 +64,22 @@ const instance: DeployedInstance = {
   ...{ httpUrl: null, url: null, commit: '', volume: null },
 }
 
-t.test('a commit from before 2.0 is rejected', async t => {
-  for (const version of ['1.0.0', '1.9.0', '1.12.0']) {
+t.test('a commit from before 3.0 is rejected', async t => {
+  for (const version of ['1.0.0', '1.12.0', '2.0.0']) {
     const commit = commitWithFormat(10, version)
     await t.rejects(checkCommit({ url, key: null }, commit), {
-      message: /^commit \w+ is from a release before 2\.0, /,
+      message: /^commit \w+ is from a release before 3\.0, /,
     })
   }
 
-  for (const version of ['2.0.0', '3.0.0', '10.1.0']) {
+  for (const version of ['3.0.0', '4.0.0', '10.1.0']) {
     const commit = commitWithFormat(10, version)
     t.equal(await checkCommit({ url, key: null }, commit), `${commit.slice(0, 12)} is in ${url}`)
   }
 })
 
 t.test("a private repository isn't mistaken for a public one because of the user's own credentials", async t => {
-  const commit = commitWithFormat(null)
+  const commit = commitWithFormat(10)
   t.equal(await checkCommit({ url, key: null }, commit), `${commit.slice(0, 12)} is in ${url}`)
   const authorizations: (string | undefined)[] = []
   const port = await listen(t, ({ headers }, response) => {
@@ -129,7 +129,7 @@ async function checkAgainstShop(t: Test, commit: string, running: string, ...rep
 }
 
 t.test("a commit that can't read the shop's order log is rejected", async t => {
-  const [current, next] = [commitWithFormat(null), commitWithFormat(11, '4.0.0')]
+  const [current, next] = [commitWithFormat(10), commitWithFormat(11, '5.0.0')]
 
   const replicas = [{ role: 'leader', format: 11 }, { role: 'follower', format: 10 }, { role: 'down' }]
   await t.rejects(checkAgainstShop(t, current, next, ...replicas), {
@@ -143,6 +143,7 @@ t.test("a commit that can't read the shop's order log is rejected", async t => {
   })
   t.equal(await checkAgainstShop(t, next, current, down), '10, which the commit can read')
   t.match(await checkAgainstShop(t, current, 'f'.repeat(40), down), /^unknown, /)
+  t.match(await checkAgainstShop(t, current, commitWithFormat(null, '2.0.0'), down), /^unknown, /)
 })
 
 t.test("a shop in a database is warned if the owner's token is only on its volume", async t => {

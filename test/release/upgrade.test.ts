@@ -73,17 +73,17 @@ class Clone {
 }
 
 for (const [description, isUpgraded, problem] of [
-  ['a shop on 1.12', false, /order-1 runs 1\.12\.0, and only a shop on 2\.0 or later .* upgrade --close/],
-  ['a shop on 2.0 that 1.12 started', true, /started on Node\.js 24\..* needs 26\.4 or later; run .* upgrade --close/],
+  ['a shop on 2.0', false, /order-1 runs 2\.0\.0, and only a shop on 3\.0 or later .* upgrade --close/],
+  ['a shop on 3.0 that 2.0 started', true, /started by a release before 3\.0, .*; run .* upgrade --close/],
 ] as const) {
-  t.test(`${description} is refused, and --close keeps its options`, { skip: getSkipReason('8087cbaf') }, async t => {
+  t.test(`${description} is refused, and --close keeps its options`, { skip: getSkipReason('d4c4b946') }, async t => {
     const clone = new Clone(t)
-    cloneRelease(clone, '8087cbaf')
+    cloneRelease(clone, 'd4c4b946')
     const port = String(await findFreePort())
     const url = parseShopUrl((await clone.run('up', '-d', '--port', port, '--replicas', '1')).stdout)
     const lastOrderNumber = await buyOneUnit(url)
     if (isUpgraded) {
-      git(clone.directory, 'checkout', '--quiet', 'd4c4b946')
+      git(clone.directory, 'checkout', '--quiet', '72a666b52')
       assertShape(t, await clone.run('upgrade'), { status: 0, stdout: /upgraded/ })
     }
 
@@ -111,17 +111,13 @@ t.test('a shop on ae5cb29 warns before it closes for an upgrade', { skip: getSki
 
   checkOutLatestCommit(clone)
   assertShape(t, await clone.run('upgrade'), { status: 1, stderr: /you can't roll back.* up to 30 seconds/ })
-  assertShape(t, await clone.run('restart'), {
-    status: 1,
-    stderr: /an older release started the shop .* upgrade --close/,
-  })
 
   const { status, stdout, firstOutputAt } = await clone.run('upgrade', '--close')
   assertShape(t, { status, stdout }, { status: 0, stdout: /^closing the shop/ })
   t.ok(performance.now() - firstOutputAt < 30_000, 'the shop is closed for less than the promised 30 seconds')
 
   t.equal(await buyOneUnit(parseShopUrl(stdout)), lastOrderNumber + 1)
-  assertShape(t, await clone.run('upgrade', '--to', 'ae5cb29'), { status: 2, stderr: /from a release before 2\.0/ })
+  assertShape(t, await clone.run('upgrade', '--to', 'ae5cb29'), { status: 2, stderr: /from a release before 3\.0/ })
 })
 
 function parseShopUrl(output: string): string {

@@ -1,12 +1,12 @@
 /** Decides whether a running shop can stay open during an upgrade. */
+import { ClusterError, fetchRunningReleases, formatShopCommand, type SupervisorStatus } from '@bazaar/cluster'
 import {
-  ClusterError,
-  fetchRunningReleases,
-  findSupervisorNodeVersion,
-  formatShopCommand,
-  type SupervisorStatus,
-} from '@bazaar/cluster'
-import { describeRelease, isVersionAtLeast, oldestNodeVersion, oldestPeerRelease } from '@bazaar/contract'
+  describeRelease,
+  isSupportedRelease,
+  isVersionAtLeast,
+  oldestNodeVersion,
+  oldestPeerRelease,
+} from '@bazaar/contract'
 import { canRestartShop } from './prepare-restart.ts'
 
 /** Returns whether the shop is too old for a rolling upgrade. Throws if so, unless this command may close it. */
@@ -14,7 +14,7 @@ export async function checkMustClose(status: SupervisorStatus, isDowntimeAllowed
   const { unsupported, hasOtherServers } = await fetchRunningReleases(status)
   const problem =
     unsupported === undefined
-      ? await findSupervisorProblem(status)
+      ? findSupervisorProblem(status)
       : `${unsupported.name} runs ${describeRelease(unsupported.version)}, ` +
         `and only a shop on ${oldestPeerRelease} or later can stay open during this upgrade`
   if (problem === null) return false
@@ -34,11 +34,11 @@ export async function checkMustClose(status: SupervisorStatus, isDowntimeAllowed
 }
 
 /** An upgrade leaves the supervisor running, and the supervisor starts the new processes with its own Node.js. */
-async function findSupervisorProblem(status: SupervisorStatus): Promise<string | null> {
-  const version = await findSupervisorNodeVersion(status)
-  if (version !== null && isVersionAtLeast(version, oldestNodeVersion)) return null
+function findSupervisorProblem({ version, nodeVersion }: SupervisorStatus): string | null {
+  if (version === undefined || nodeVersion === undefined || !isSupportedRelease(version)) {
+    return `the shop was started by a release before ${oldestPeerRelease}, whose supervisor can't run this version`
+  }
+  if (isVersionAtLeast(nodeVersion, oldestNodeVersion)) return null
 
-  const problem =
-    version === null ? "can't tell which Node.js the shop was started on" : `the shop was started on Node.js ${version}`
-  return `${problem}, and this version needs ${oldestNodeVersion} or later`
+  return `the shop was started on Node.js ${nodeVersion}, and this version needs ${oldestNodeVersion} or later`
 }

@@ -15,8 +15,8 @@ function createLister(deps: object) {
   }
 }
 
-t.test('a cluster node before 2.0 has an alert until it reports a newer release', async t => {
-  const metrics = [reporting('3.0.0'), reporting('2.0.0'), reporting('1.12.0'), 'bazaar_term 1\n']
+t.test('a cluster node before 3.0 has an alert until it reports a newer release', async t => {
+  const metrics = [reporting('4.0.0'), reporting('3.0.0'), reporting('2.0.0'), 'bazaar_term 1\n']
   const replicas = new Map(
     metrics.map((_, index) => [
       `order-${index + 1}`,
@@ -30,7 +30,7 @@ t.test('a cluster node before 2.0 has an alert until it reports a newer release'
     {
       kind: 'server-outdated',
       subject: 'order-3',
-      message: /^The node of order-3 runs Bazaar 1\.12\.0, but only 2\.0/,
+      message: /^The node of order-3 runs Bazaar 2\.0\.0, but only 3\.0/,
     },
     { kind: 'server-outdated', subject: 'order-4', message: /runs Bazaar 1\.3 or earlier, / },
   ])
@@ -38,15 +38,15 @@ t.test('a cluster node before 2.0 has an alert until it reports a newer release'
   metrics.length = 0
   t.strictSame(await list(), first, "replicas that don't respond change nothing")
 
-  metrics.push(...Array(4).fill(reporting('2.0.0')))
+  metrics.push(...Array(4).fill(reporting('3.0.0')))
   t.strictSame(await list(), [])
 })
 
-t.test('a server on PostgreSQL before 2.0 has an alert while it is connected', async t => {
+t.test('a server on PostgreSQL before 3.0 has an alert while it is connected', async t => {
   let servers = [
     { host: 'web', version: '1.11.0' },
-    { host: 'web', version: '2.0.0' },
-    { host: 'web-2', version: '3.0.0' },
+    { host: 'web', version: '3.0.0' },
+    { host: 'web-2', version: '4.0.0' },
   ]
   const list = createLister({ cluster: { statusWithServers: async () => ({ servers }) } })
 
@@ -56,6 +56,6 @@ t.test('a server on PostgreSQL before 2.0 has an alert while it is connected', a
   servers = undefined
   t.strictSame(await list(), first, "a database that can't list them changes nothing")
 
-  servers = [{ host: 'web', version: '2.0.0' }]
+  servers = [{ host: 'web', version: '3.0.0' }]
   t.strictSame(await list(), [])
 })
