@@ -1,6 +1,6 @@
 /**
  * A disk snapshot keeps the inode of the data directory, so a shop on one server also remembers that server's ID. The
- * ID isn't part of the location, because 2.0 would take the longer location for that of another shop, and pause.
+ * ID isn't part of the location, because a location that was stored without it would then look like another shop's.
  */
 import { createHash } from 'node:crypto'
 import { readFile } from 'node:fs/promises'

@@ -282,17 +282,12 @@ t.test('a switch that stops at any rename leaves the old shop, or a closed one t
   }
 })
 
-t.test('--finish deletes no log, because 1.12 ignores the marker and may have sold since', async t => {
+t.test('--finish ends an interrupted plain restore, and leaves no directory for old logs', async t => {
   t.capture(console, 'error')
   const shop = new TestRestore()
   breakRename(t, shop.data, 1)
   await t.rejects(shop.run(), finishAdvice)
 
-  // Like an archive, a plain restore expects to have nothing worth keeping.
-  addFile(shop, 'order-1/log.jsonl', 'an order of 1.12')
   await shop.runFrom('--finish')
-
-  const [setAside = ''] = listSetAside(shop)
-  t.equal(shop.read(`${setAside}/order-1/log.jsonl`), 'an order of 1.12')
-  t.match(shop.output, `the previous logs are in ${join(shop.data, setAside)};`)
+  t.strictSame(readdirSync(shop.data), ['next-number.json', ...replicas])
 })

@@ -6,7 +6,6 @@ import { controlSocketName, listReplicaDirectories, nodeControlSocketName } from
 import { ClusterError, type ControlError } from '../base/errors.ts'
 import { readProcStat } from '../supervisor/startup-timeout.ts'
 import { explainStoppedShop, findUnits } from '../systemd/installation.ts'
-import { formatShopCommand } from '../systemd/shell.ts'
 import { type ActionRunner, actionTimeoutMs, type ClusterControl, createClusterControl } from './control.ts'
 import { allowSlowStarts } from './slow-start.ts'
 import { type SupervisorStatus, sendProcessRequest } from './status.ts'
@@ -20,7 +19,7 @@ const notRunningCodes = ['ENOENT', 'ENOTDIR', 'ECONNREFUSED']
 
 /**
  * Controls the shop that another process started in this data directory. Every method rejects with `NOT_RUNNING` if the
- * shop is stopped, and with `OLDER_RELEASE` if the supervisor is too old to support the method.
+ * shop is stopped.
  */
 export function connectCluster(path: string): ClusterControl {
   const dataDir = resolve(path)
@@ -121,15 +120,8 @@ async function callSupervisor(
   if (status === 200) return body
 
   const { reason = 'INTERNAL', message = 'no message' } = (body as { error?: ControlError } | null)?.error ?? {}
-  if (reason === 'INTERNAL') {
+  if (reason === 'INTERNAL' || reason === 'ROUTE_NOT_FOUND') {
     throw new Error(`the supervisor of ${dataDir} responded to ${method} ${path} with ${status}: ${message}`)
-  }
-  if (reason === 'ROUTE_NOT_FOUND') {
-    const advice = `to upgrade it, run: ${formatShopCommand(dataDir, 'upgrade --close')}`
-    throw new ClusterError(
-      'OLDER_RELEASE',
-      `an older release started the shop in ${dataDir} and doesn't support this; ${advice}`,
-    )
   }
 
   throw new ClusterError(reason, message)

@@ -33,8 +33,7 @@ export async function fetchRunningReleases({ data, processes, machine }: Supervi
     Promise.all(replicaNames.map(name => fetchServers(data, name))),
   ])
 
-  // A replica of 1.12, which `upgrade --close` also asks, may list a server with null as its host and version.
-  const ofServers = serverLists.flat().map(({ host, version }) => ({ name: `server ${host ?? 'unknown'}`, version }))
+  const ofServers = serverLists.flat().map(({ host, version }) => ({ name: `server ${host}`, version }))
   const releases = [...ofProcesses.filter(release => release !== null), ...ofServers]
   if (releases.length === 0) throw new ClusterError('WRONG_STATE', 'no process reported which release it runs')
 
@@ -44,7 +43,7 @@ export async function fetchRunningReleases({ data, processes, machine }: Supervi
   }
 }
 
-/** Returns null if the process doesn't respond. */
+/** Returns null if the process doesn't respond. The oldest releases, which `upgrade --close` accepts, have no metrics. */
 async function fetchProcessRelease(dataDir: string, name: string): Promise<RunningRelease | null> {
   const requester = new Requester(socketPath(dataDir, name), 1)
   try {

@@ -193,7 +193,6 @@ t.test('a replacement node needs neither --orders nor --products, unless its pee
   const replacement = createNode({ machine: 'b', orders: 'open' })
   const message = await existing.createMessage()
 
-  t.equal(message.hasRecords, true, '2.0 rejects a node that differs and lacks this')
   t.equal(await existing.findMismatch(await replacement.createMessage()), null)
   t.equal(await replacement.findMismatch(message), null)
   t.strictSame(await readOrderAccessRequest(replacement.dataDir), { access: 'token', reason: 'inherited' })

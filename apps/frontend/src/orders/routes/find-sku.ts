@@ -1,4 +1,3 @@
-import { BazaarError } from '@bazaar/contract'
 import type { OrderRouteDeps } from './deps.ts'
 
 /**
@@ -9,13 +8,5 @@ export async function findSku(
   { cache, queries }: Pick<OrderRouteDeps, 'cache' | 'queries'>,
   name: string,
 ): Promise<string | null> {
-  if (cache.get(name) !== undefined) return name
-
-  try {
-    return await queries.execute({ skuOf: name })
-  } catch (error) {
-    // A 2.0 leader doesn't know this query.
-    if (!(error instanceof BazaarError) || error.reason !== 'UPGRADING') throw error
-    return (await cache.getProduct(name))?.name ?? null
-  }
+  return cache.get(name) === undefined ? queries.execute({ skuOf: name }) : name
 }

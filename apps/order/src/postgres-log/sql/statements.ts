@@ -21,7 +21,7 @@ const isLockFree = (term: string): string => `pg_try_advisory_xact_lock_shared($
 
 /**
  * A leader shows that it accepts forwarded commands by holding a second advisory lock, whose number is its term plus
- * this offset. A follower, including one of 2.0, forwards nothing to a leader without that lock.
+ * this offset. A follower forwards nothing to a leader without that lock.
  */
 export const forwardingLockOffset = 2 ** 30
 

@@ -182,7 +182,7 @@ testRows('a payment', [
     update({ ...charged, ...lateRefund }, cancelLate()),
   ],
   [
-    'books its discount together with the cancellation, which a 2.0 leader accepts',
+    'books its discount together with the cancellation, which the leader accepts',
     createOrder('cancelled', processing),
     createSnapshot({ total: 2000, discount: 500 }),
     update(
