@@ -126,10 +126,9 @@ const describers: Record<AlertKind, Describe> = {
     text: t('That integration isn’t receiving your orders.'),
     action: toHelp(t('Fix webhook'), alert),
   }),
-  'backup-failed': ({ cause, subject }) => ({
+  'backup-failed': alert => ({
     icon: 'backup',
-    title: cause === 'cleanup-failed' ? t('Old backups can’t be deleted') : t('The last backup failed'),
-    text: subject,
+    ...describeBackupFailure(alert),
     action: toSettings(t('Fix backups'), 'backups'),
   }),
   'backup-behind': ({ subject }) => ({
@@ -153,6 +152,16 @@ const describers: Record<AlertKind, Describe> = {
     text: t('If this server fails, you could lose orders.'),
     action: toSettings(count === undefined ? t('Set up backups') : t('Fix backups'), 'backups'),
   }),
+}
+
+function describeBackupFailure({ cause, subject = '' }: Alert): Pick<AlertWording, 'title' | 'text'> {
+  if (cause === 'cleanup-failed') return { title: t('Old backups can’t be deleted'), text: subject }
+  if (cause !== 'option-lost') return { title: t('The last backup failed'), text: subject }
+
+  return {
+    title: t('Backups stopped when this shop was restored or moved'),
+    text: t('Restart the shop with --backup-to {location}, or set up a bucket.', { location: subject }),
+  }
 }
 
 export function describeAlert(alert: Alert, buyer: string | undefined): AlertWording {
