@@ -2,12 +2,12 @@ import type { Listing, Product, ShopInfo } from '@bazaar/contract'
 import { maxProductsPerPage } from '@bazaar/contract/api/limits'
 import { looksLikeSample } from '@bazaar/contract/rules/samples'
 import { maxListingsPerRequest } from '@bazaar/contract/store/listing-rules'
+import { fetchSoldInTestMode } from '@bazaar/products/apply'
 import { ApiRequestError, apiGet, apiGetAll } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
 import { fetchSalesWithoutPayments } from '../sales/report-loader.ts'
 import { archivedProducts } from '../state/product-state.ts'
 import { syncProducts } from '../state/product-sync.ts'
-import { isTestMode, loadStoreInfo } from '../state/store-info.ts'
 import { today } from '../state/time-zone.ts'
 
 export interface ProductsAndListings {
@@ -39,22 +39,14 @@ export interface ImportCatalog extends ProductsAndListings {
 
 /** Loads everything that an import is compared with. */
 export async function fetchImportCatalog(): Promise<ImportCatalog> {
+  const fetchSalesSince = (from: string) => fetchSalesWithoutPayments([from, today.peek()])
   const [catalog, { data }, soldInTestMode] = await Promise.all([
     fetchProductsAndListings(),
     apiGet('/page/export-id'),
-    fetchSoldInTestMode(),
+    apiGet('/store').then(store => fetchSoldInTestMode(store.data, fetchSalesSince)),
     syncProducts(),
   ])
   return { ...catalog, archived: listRestorableProducts(), exportId: data.exportId, soldInTestMode }
-}
-
-/** While the store is in test mode, returns the products that have ever sold. Otherwise, returns none. */
-async function fetchSoldInTestMode(): Promise<ReadonlySet<string>> {
-  await loadStoreInfo()
-  if (!isTestMode.peek()) return new Set()
-
-  const sales = await fetchSalesWithoutPayments([new Date(0).toISOString(), today.peek()])
-  return new Set(sales.data.map(({ name }) => name))
 }
 
 /** An archived sample's stock was never real, so a product with its name counts as new. */
