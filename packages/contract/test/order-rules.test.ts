@@ -5,6 +5,7 @@ import * as money from '../src/rules/money.ts'
 import * as status from '../src/rules/order-status.ts'
 import { addRefundPurposes } from '../src/rules/refund-purposes.ts'
 import { calculateRefundedTax } from '../src/rules/refund-shares.ts'
+import { getVoidReason, voidPracticeSaleData } from '../src/rules/void-orders.ts'
 
 const paidAt = '2025-12-19T08:15:00.000Z'
 const withdrawnAt = '2025-12-31T23:30:00.000Z'
@@ -189,10 +190,11 @@ testRule('a ready order awaits pickup until it is collected, returned or refunde
   [false, { packed: true, ...withReturns(3) }, pickup],
 ])
 
-testRule('a practice sale is void only once it is marked and canceled', status.isVoidPracticeSale, [
-  [true, { state: 'cancelled', data: status.voidPracticeSaleData }],
-  [false, { data: status.voidPracticeSaleData }],
-  [false, { state: 'cancelled' }],
+testRule('a practice sale is void only once it is marked and canceled', getVoidReason, [
+  ['practice', { state: 'cancelled', data: voidPracticeSaleData, payment: null }],
+  [null, { data: voidPracticeSaleData, payment: null }],
+  [null, { state: 'cancelled', payment: null }],
+  [null, { state: 'cancelled', data: voidPracticeSaleData }, { isTest: false }],
 ])
 
 testRule('a payment is active while the store has work or an alert for it', isPaymentActive, [

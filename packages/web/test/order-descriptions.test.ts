@@ -19,7 +19,7 @@ t.beforeEach(() => openAdmin())
 t.test("an order's status says what became of its money", async t => {
   const requested = { requestedRefundTotal: 24 }
   for (const [details, label] of [
-    [paid({ isVoid: true, dispute: {} }), 'Canceled'],
+    [paid({ isVoid: true, dispute: {} }), 'Voided test'],
     [{ state: 'cancelled', payment: { status: 'processing' } }, 'Canceled'],
     [paid(requested, canceled), 'Refund pending'],
     [paid(requested, allReturned), 'Refund pending'],

@@ -12,6 +12,7 @@ import {
 } from '../src/admin/orders/model/order-cache.ts'
 import { syncOrders } from '../src/admin/orders/model/order-sync.ts'
 import { describePast } from '../src/admin/sales/report-loader.ts'
+import { storeProducts } from '../src/admin/state/product-state.ts'
 import { openAdmin } from './fixtures/admin.ts'
 
 mock.timers.enable({ apis: ['setTimeout'] })
@@ -288,4 +289,29 @@ t.test('after skipped events, which may have voided a sale, the reports start ov
   shop.isIdle = false
   await passTime(60_000)
   t.equal(describePast(), after, 'only once')
+})
+
+const tux = { lines: [{ name: 'Tux', quantity: 1, returned: 0 }] }
+
+t.test("an order of samples leaves Ship although its event doesn't say that it's void", async t => {
+  const { shop } = openShop([createOrder(1, { ...tux, isVoidSample: true })])
+  t.teardown(syncOrders())
+  await passTime(10_000)
+
+  shop.events.push(createOrder(1, tux), createOrder(2))
+  await passTime(10_000)
+  t.strictSame([ordersToShip.value.map(({ number }) => number), shop.lookups], [[2], [[1]]])
+})
+
+t.test("the shop's first own product takes the samples out of an open tab's Ship and reports", async t => {
+  openShop([createOrder(1, { ...tux, isVoidSample: true })])
+  openAdmin({ samples: ['Tux'] })
+  storeProducts([{ name: 'Tux', price: 25.99 }], { isComplete: true })
+  cacheFetchedOrders([createOrder(1, tux)])
+  const before = describePast()
+
+  storeProducts([{ name: 'VASE', price: 40 }])
+  await passTime(1000)
+  t.strictSame(ordersToShip.value, [])
+  t.not(describePast(), before)
 })

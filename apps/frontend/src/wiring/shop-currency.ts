@@ -1,4 +1,4 @@
-import { type Clock, CoalescedCall, type OrderPage, recordPaths, waitAtMost } from '@bazaar/contract'
+import { type Clock, CoalescedCall, getVoidReason, type OrderPage, recordPaths, waitAtMost } from '@bazaar/contract'
 import { saveCurrency } from '@bazaar/data-directory'
 import type { OrderQueries } from '../orders/queries.ts'
 import type { CatalogPool } from '../products/catalog-pool.ts'
@@ -84,7 +84,7 @@ export class ShopCurrency {
 
     for (let before: number | null = Number.MAX_SAFE_INTEGER; before !== null;) {
       const { orders, next }: OrderPage = await queries.execute({ limit: ordersPerPage, before })
-      if (orders.some(order => !('isVoidSample' in order))) return true
+      if (orders.some(order => getVoidReason(order) === null)) return true
       before = next
     }
 

@@ -1,5 +1,6 @@
 import { type OrderDetails, type OrderWithBuyer, type ShopTimeZone, sumLineItems } from '@bazaar/contract'
 import { isFreeReplacement } from '@bazaar/contract/rules/replacements'
+import { getVoidReason } from '@bazaar/contract/rules/void-orders'
 import { getDisplayZone } from '@bazaar/contract/util/days'
 import { createLocalTimeFormatter, escapeSpreadsheetText, formatCsv, formatCsvRows } from '@bazaar/products'
 
@@ -37,14 +38,14 @@ function buildRows(orders: readonly OrderWithBuyer[], zone: ShopTimeZone): (stri
 
   return orders.flatMap(order => {
     const { number, createdAt, key = '', reference = '', packed = '' } = order
-    const state = order.isVoidSample ? 'void' : order.state
+    const state = getVoidReason(order) ? 'void' : order.state
     const leadingCells = [number, createdAt === null ? '' : formatTime(createdAt), state]
     const trailingCells = [escapeSpreadsheetText(key), escapeSpreadsheetText(reference), String(packed)]
     const zoneName = createdAt === null ? '' : getDisplayZone(Date.parse(createdAt), zone)
 
     return listItemCells(order).map((itemCells, index) => {
-      // The refund appears only in the order's first row, so that the column can be summed.
-      const refunded = index === 0 ? (order.refunded ?? '') : ''
+      // The refund appears only in the first row of an order that counts, so that the column can be summed.
+      const refunded = index === 0 && state !== 'void' ? (order.refunded ?? '') : ''
       return [...leadingCells, ...itemCells, ...trailingCells, refunded, zoneName]
     })
   })

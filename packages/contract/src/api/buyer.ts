@@ -146,7 +146,7 @@ export const OrderWithBuyer = Type.Object(
     isErased: Type.Optional(Type.Literal(true, { description: "The buyer's data has been erased." })),
     isVoidSample: optional(
       Type.Literal(true),
-      'An order of samples without a payment, in a shop that has its own products. Reports leave it out.',
+      'An order of samples without a payment, in a shop that has its own products. It counts in no total and no list of work.',
     ),
     isReplacementOnHold: optional(
       Type.Literal(true),

@@ -27,9 +27,9 @@ export const OrderFilters = Type.Object({
   to: optional(Type.String(), 'Only orders through the end of this date, or until this time.'),
   packed: oneWayFlag(
     false,
-    'Only paid orders with `"packed": false`, oldest first. Fully returned orders and those without `packed` are left out.',
+    'Only paid orders with `"packed": false`, oldest first. Void orders, fully returned ones, and those without `packed` are left out.',
   ),
-  owed: oneWayFlag(true, "Only paid orders with a cancellation or return that hasn't been refunded."),
+  owed: oneWayFlag(true, "Only paid orders with a cancellation or return that hasn't been refunded, unless void."),
   refunded: oneWayFlag(true, 'Only orders with a completed or pending refund.'),
   abandoned: optional(
     Type.Boolean(),

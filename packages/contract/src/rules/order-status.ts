@@ -1,7 +1,8 @@
-import type { Extra, OrderDetails, OrderLine, OrderState } from '../api/order.ts'
+import type { Extra, OrderDetails, OrderLine } from '../api/order.ts'
 import type { OrderPayment, PaymentDetails, Withdrawal } from '../api/order-payment.ts'
 import type { Payment } from '../api/product-history.ts'
 import { calculateOrderTotal, calculateRefundBalance, sumAmounts, sumIssuedRefunds } from './money.ts'
+import { getVoidReason, type VoidFacts } from './void-orders.ts'
 
 /** The idempotency keys of the online store's orders start with this. A client's key can't, because it has a space. */
 export const storeKeyPrefix = 'store '
@@ -10,13 +11,11 @@ export const storeKeyPrefix = 'store '
  * What an order's status depends on. An order from the API fits. So does one from the log, but its `payment` must come
  * from `getOrderPayment`.
  */
-export interface StatusOrder extends Pick<OrderDetails, 'refundPurposes' | 'waived'> {
-  readonly state: OrderState
+export interface StatusOrder extends Pick<OrderDetails, 'refundPurposes' | 'waived'>, VoidFacts {
   readonly lines: readonly OrderLine[]
   readonly extras?: readonly Extra[]
   readonly key?: string | undefined
   readonly packed?: boolean | undefined
-  readonly data?: Readonly<Record<string, string>> | undefined
   readonly refunded?: number
   readonly isReplacementOnHold?: true | undefined
   readonly paid?: number | undefined
@@ -55,8 +54,9 @@ export function isSaleIntact(order: StatusOrder): boolean {
 }
 
 /** Whether a paid order has items left to ship or hand over. It may be on hold. */
-export function hasItemsToShip({ state, packed, lines }: StatusOrder): boolean {
-  return state === 'placed' && packed === false && lines.some(line => line.returned < line.quantity)
+export function hasItemsToShip(order: StatusOrder): boolean {
+  const isUnshipped = order.state === 'placed' && order.packed === false && !getVoidReason(order)
+  return isUnshipped && order.lines.some(line => line.returned < line.quantity)
 }
 
 /** A buyer's data is needed while their order is reserved, or has items to ship. */
@@ -84,7 +84,7 @@ export function isPickedUp({ packed, data }: Pick<StatusOrder, 'packed' | 'data'
 
 /** Whether a pickup order is ready, and the buyer still has to collect it. */
 export function isAwaitingPickup(order: StatusOrder): boolean {
-  const isReady = order.state === 'placed' && order.packed === true && isPickup(order)
+  const isReady = order.state === 'placed' && order.packed === true && isPickup(order) && !getVoidReason(order)
   if (!isReady || isPickedUp(order) || isBeingFullyRefunded(order)) return false
 
   return order.lines.some(line => line.returned < line.quantity)
@@ -148,12 +148,6 @@ function isBeingFullyRefunded(order: StatusOrder): boolean {
 function getChargedAmount(order: StatusOrder): number {
   return order.payment?.amount ?? calculateOrderTotal(order)
 }
-
-/** The `data` that takes a canceled practice sale from the Register out of the reports, like a voided test order. */
-export const voidPracticeSaleData = { voided: 'practice sale' } as const
-
-export const isVoidPracticeSale = ({ state, data }: Pick<StatusOrder, 'state' | 'data'>): boolean =>
-  state === 'cancelled' && data?.voided === voidPracticeSaleData.voided
 
 /** Whether a row of the sales report is a buyer's payment, rather than a refund, chargeback or correction. */
 export const isCharge = ({ amount, kind }: Payment): boolean => amount >= 0 && kind === undefined

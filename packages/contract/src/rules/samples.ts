@@ -28,6 +28,10 @@ export function looksLikeSample({ name, price, title }: { name?: string; price?:
   return title === undefined && price !== undefined && price === samplePrices.get(name ?? '')
 }
 
+/** For an order's line, whose price says nothing, because the Register can change the price for one sale. */
+export const mayBeSample = ({ name, title }: { name: string; title?: string }): boolean =>
+  title === undefined && samplePrices.has(name)
+
 /** Which of a shop's active products are samples. */
 export interface ShopSamples {
   readonly names: readonly string[]

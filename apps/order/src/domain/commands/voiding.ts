@@ -1,4 +1,4 @@
-import { isVoidPracticeSale, type LoggedOrder, type OrderLogEvent } from '@bazaar/contract'
+import { type LoggedOrder, type OrderLogEvent, voidPracticeSaleData } from '@bazaar/contract'
 import type { Batch } from './batch.ts'
 
 /**
@@ -6,7 +6,7 @@ import type { Batch } from './batch.ts'
  * The cancellation that voids such an order logs those units as not restocked.
  */
 export function withholdCountedUnits(batch: Batch, previous: LoggedOrder, event: OrderLogEvent): OrderLogEvent {
-  const isVoid = event.payment?.isVoid || isVoidPracticeSale(event)
+  const isVoid = event.payment?.isVoid || event.data?.voided === voidPracticeSaleData.voided
   if (!isVoid || event.state !== 'cancelled' || !hasLeftShelf(previous)) return event
 
   const departureIndex = findDepartureIndex(batch, previous)

@@ -1,7 +1,7 @@
 import type { OrderListPage, OrderWithBuyer } from '@bazaar/contract'
 import { maxOrdersPerPage } from '@bazaar/contract/api/limits'
 import { sumAmounts } from '@bazaar/contract/rules/money'
-import { isVoidPracticeSale } from '@bazaar/contract/rules/order-status'
+import { getVoidReason } from '@bazaar/contract/rules/void-orders'
 import { ApiRequestError, apiGet, requestConcurrently } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
 import { buyerRevision } from '../orders/model/buyer-changes.ts'
@@ -62,7 +62,7 @@ export async function fetchProductOrders(skus: readonly string[]): Promise<Produ
 
 function isPurchaseOf(order: OrderWithBuyer, sku: string): boolean {
   const { type, state, payment, lines } = order
-  if (type === 'sell' || payment?.isVoid || isVoidPracticeSale(order)) return false
+  if (type === 'sell' || getVoidReason(order)) return false
   if (!lines.some(({ name, quantity }) => name === sku && quantity > 0)) return false
 
   if (payment?.status === 'processing') return state !== 'cancelled'

@@ -5,6 +5,7 @@ import { soldItemsLabel } from '@bazaar/contract/log/original-numbers'
 import { formatUnits, listUnits } from '@bazaar/contract/rules/item-states'
 import { sumAmounts } from '@bazaar/contract/rules/money'
 import { getRefundPeriodStart, isPartlyWithdrawn, withdrawalRefundMs } from '@bazaar/contract/rules/order-status'
+import { getVoidReason } from '@bazaar/contract/rules/void-orders'
 import type { ComponentChildren } from 'preact'
 import { t } from '../../shared/i18n.ts'
 import { alerts } from '../state/alerts.ts'
@@ -313,7 +314,7 @@ function describeFailedEmail({ order, variant, emails }: ProblemProps): ProblemN
 /** What is worth knowing about the payment, but needs no action. */
 function listPaymentRemarks(order: OrderWithBuyer): string[] {
   const { state, payment, expiresAt } = order
-  if (payment?.isVoid) return [t('This test order was voided. It doesn’t count in your stock or sales.')]
+  if (getVoidReason(order)) return [t('This test order was voided. It doesn’t count in your sales.')]
 
   const { status, pendingRefunds, chargedBack } = payment ?? {}
   const isWaitingForStripe = isRefundUnderway(order) && !listProblems(order).includes('refundUnconfirmed')

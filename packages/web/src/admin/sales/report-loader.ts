@@ -4,7 +4,6 @@ import { addDays } from '@bazaar/contract/util/days'
 import { requestWithRetry } from '../../shared/api.ts'
 import { historyRevision, voidedSalesRevision } from '../state/changes.ts'
 import { clusterStatus, latestFutureTimestampMs, loadClusterStatus } from '../state/cluster-status.ts'
-import { hasOnlySampleProducts } from '../state/sample-products.ts'
 import { shopTimeZone, today } from '../state/time-zone.ts'
 import { joinReports, type ReportDateRange } from './sales-report.ts'
 
@@ -28,8 +27,6 @@ export const describePast = (): string =>
     latestFutureTimestampMs.value,
     historyRevision.value,
     voidedSalesRevision.value,
-    // The shop's first own product voids the orders of samples.
-    hasOnlySampleProducts.value,
   ])
 
 /** The start of a report, which holds for as long as `describePast` returns `description`. */

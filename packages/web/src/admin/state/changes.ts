@@ -12,7 +12,7 @@ const compareIntervalMs = 1000
 /** Changes when the sales of past days do. */
 export const historyRevision = signal<number | null>(null)
 
-/** Rises when a practice sale is voided. That changes past sales too, but only the order's event tells of it. */
+/** Rises when practice sales or orders of samples become void, which `historyRevision` doesn't show. */
 export const voidedSalesRevision = signal(0)
 
 let logIndex: number | null = null

@@ -3,7 +3,7 @@ import type { OrderWithBuyer } from '@bazaar/contract'
 import { t } from '../../../shared/i18n.ts'
 import { Badge } from '../../ui/layout.tsx'
 import { endedUnsent } from '../model/item-states.ts'
-import { isLoadTestOrder, isOnlineOrder, isRegisterOrder, isReplacement, isVoidOrder } from '../model/order-helpers.ts'
+import { isLoadTestOrder, isOnlineOrder, isRegisterOrder, isReplacement } from '../model/order-helpers.ts'
 import { getOrderStatus } from '../model/order-status.ts'
 
 export function StatusBadge({ order }: { order: OrderWithBuyer }) {
@@ -14,11 +14,8 @@ export function StatusBadge({ order }: { order: OrderWithBuyer }) {
   return <Badge tone={isProblem ? 'warn' : openTone}>{label}</Badge>
 }
 
-export function TestBadge({ order }: { order: OrderWithBuyer }) {
-  const isVoid = isVoidOrder(order)
-  if (!isVoid && !order.payment?.isTest) return null
-  return <Badge tone="test">{isVoid ? t('Voided test') : t('Test')}</Badge>
-}
+export const TestBadge = ({ order }: { order: OrderWithBuyer }) =>
+  order.payment?.isTest && <Badge tone="test">{t('Test')}</Badge>
 
 export const ReplacementBadge = ({ order }: { order: OrderWithBuyer }) =>
   isReplacement(order) && <Badge>{t('Replacement')}</Badge>

@@ -1,5 +1,6 @@
 import type { OrderWithBuyer } from '@bazaar/contract'
 import { getHoldReason, hasItemsToShip, isAwaitingPickup, isPickedUp } from '@bazaar/contract/rules/order-status'
+import { getVoidReason } from '@bazaar/contract/rules/void-orders'
 import { countUnreturnedUnits, isOnlineOrder } from './order-helpers.ts'
 import { canRefund, listProblems } from './order-status.ts'
 import { hasParcel } from './parcel-contents.ts'
@@ -10,7 +11,8 @@ import { listReturnRows } from './return-plan.ts'
 export function getAvailableActions(order: OrderWithBuyer, replacements: readonly OrderWithBuyer[] = []) {
   const { state, type, packed, payment } = order
   const problems = listProblems(order)
-  const isUnpaid = state === 'held' || state === 'expired'
+  const isVoid = getVoidReason(order) !== null
+  const isUnpaid = (state === 'held' || state === 'expired') && !isVoid
   const isPaidPurchase = state === 'placed' && type !== 'sell'
   const isDisputed = payment?.dispute !== undefined
   const holdReason = getHoldReason(order)
@@ -25,13 +27,13 @@ export function getAvailableActions(order: OrderWithBuyer, replacements: readonl
     reserve: isUnpaid && !isOnlineOrder(order),
     ship: hasItemsToShip(order) && (holdReason === null || holdReason === 'mismatch'),
     shipAnyway: hasItemsToShip(order) && (holdReason === 'withdrawn' || holdReason === 'original'),
-    addToShip: isPaidPurchase && packed === undefined && hasParcel(order),
-    unship: isPaidPurchase && packed === true && !isPickedUp(order),
+    addToShip: isPaidPurchase && packed === undefined && hasParcel(order) && !isVoid,
+    unship: isPaidPurchase && packed === true && !isPickedUp(order) && !isVoid,
     handOver: isAwaitingPickup(order),
     refund: canRefund(order) && !hasRefundButton,
     // A waiting replacement is canceled instead, because removed items would count as returned.
     return: isPaidPurchase && !(order.replaces && !packed) && returnable > 0,
-    replace: canReplace(order),
+    replace: canReplace(order) && !isVoid,
     cancel: state === 'held' || (isPaidPurchase && !isDisputed && !wasExchangedAgain),
     print: isPaidPurchase && (holdReason === null || holdReason === 'original'),
   }

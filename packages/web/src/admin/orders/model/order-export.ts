@@ -2,13 +2,14 @@ import type { OrderWithBuyer } from '@bazaar/contract'
 import { maxOrdersPerPage } from '@bazaar/contract/api/limits'
 import { getSaleTime } from '@bazaar/contract/rules/order-status'
 import { getReplacedNumber } from '@bazaar/contract/rules/replacements'
+import { getVoidReason } from '@bazaar/contract/rules/void-orders'
 import { escapeSpreadsheetText, formatCsv } from '@bazaar/products'
 import { t } from '../../../shared/i18n.ts'
 import { decimalSeparator, formatTimeOfDay, toShopDate } from '../../state/format.ts'
 import { today } from '../../state/time-zone.ts'
 import { downloadCsv } from '../../ui/download.ts'
 import { describeAwaitedItems, getExchangedStates, groupReplacements, summarizeKeptItems } from './item-states.ts'
-import { getCustomerNumber, isVoidOrder } from './order-helpers.ts'
+import { getCustomerNumber } from './order-helpers.ts'
 import { fetchReplacementsFor } from './order-lookup.ts'
 import { fetchOrderPage, newestCursor, type OrderListFilter, showsAwaitingReturn } from './order-query.ts'
 import { getOrderStatus } from './order-status.ts'
@@ -17,8 +18,7 @@ import { wasPaid } from './refund-plan.ts'
 type Column = readonly [heading: string, getValue: (order: OrderWithBuyer) => string | number | null | undefined]
 
 /** The sales report leaves out void orders, so their money counts as 0 here too. */
-const inReports = (getAmount: (order: OrderWithBuyer) => number) => (order: OrderWithBuyer) =>
-  isVoidOrder(order) ? 0 : getAmount(order)
+const inReports = (getAmount: Column[1]) => (order: OrderWithBuyer) => (getVoidReason(order) ? 0 : getAmount(order))
 
 const listColumns = (describeItems: (order: OrderWithBuyer) => string): readonly Column[] => [
   [t('Order'), ({ number }) => number],
@@ -46,12 +46,12 @@ const listColumns = (describeItems: (order: OrderWithBuyer) => string): readonly
 const optionalColumns: readonly Column[] = [
   [t('Reference'), ({ reference }) => reference],
   [t('Customer number'), getCustomerNumber],
-  [t('Test'), ({ payment, isVoidSample }) => (payment?.isTest || isVoidSample ? t('Test') : '')],
+  [t('Test'), order => (order.payment?.isTest || getVoidReason(order) ? t('Test') : '')],
   [t('Paid by'), ({ payerName }) => payerName],
 ]
 
 /** Like the total, the tax is before refunds. It follows them, because spreadsheets rely on the columns' places. */
-const taxColumn: Column = [t('Tax'), ({ payment }) => payment?.tax]
+const taxColumn: Column = [t('Tax'), inReports(({ payment }) => payment?.tax)]
 
 /** When the Register took the money, if that's known. A sale that was made offline is recorded later. */
 const saleTimeColumns: readonly Column[] = [

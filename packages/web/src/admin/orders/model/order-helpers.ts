@@ -2,7 +2,7 @@ import type { OrderDetails, OrderLine, OrderWithBuyer, RefundMethod } from '@baz
 import { getOriginalNumber } from '@bazaar/contract/log/original-numbers'
 import { type ItemState, listUnits } from '@bazaar/contract/rules/item-states'
 import { sumIssuedRefunds } from '@bazaar/contract/rules/money'
-import { isVoidPracticeSale, storeKeyPrefix } from '@bazaar/contract/rules/order-status'
+import { storeKeyPrefix } from '@bazaar/contract/rules/order-status'
 import { getReplacedNumber } from '@bazaar/contract/rules/replacements'
 import { isStoreAdjustment } from '../../../shared/adjustments.ts'
 import { t } from '../../../shared/i18n.ts'
@@ -64,10 +64,6 @@ export const isReplacement = (order: OrderDetails): boolean => getReplacedNumber
 export const isAdminOrder = ({ key }: OrderDetails): boolean => key?.startsWith('page-') === true
 
 export const isRegisterOrder = (order: OrderDetails): boolean => isAdminOrder(order) && !isReplacement(order)
-
-/** Whether the sales report leaves the order out. */
-export const isVoidOrder = (order: OrderWithBuyer): boolean =>
-  order.payment?.isVoid === true || order.isVoidSample === true || isVoidPracticeSale(order)
 
 export const getLineTitle = ({ name, title = name }: Pick<OrderLine, 'name' | 'title'>): string => title
 

@@ -7,7 +7,7 @@ import { dayMs } from '../../../shared/clock.ts'
 import { alerts } from '../../state/alerts.ts'
 import { toShopDate } from '../../state/format.ts'
 import { today } from '../../state/time-zone.ts'
-import { loadOrder } from './order-cache.ts'
+import { isUnpaid, loadOrder } from './order-cache.ts'
 import { isKnownAs, isOnlineOrder, isRegisterOrder } from './order-helpers.ts'
 import { fetchOrders } from './order-lookup.ts'
 import { parseOrderSearch } from './order-search.ts'
@@ -28,7 +28,7 @@ interface Tab {
 const tabs = {
   all: { filters: [''], matches: () => true },
   unfulfilled: { filters: ['packed=false'], matches: hasItemsToShip },
-  unpaid: { filters: ['state=held'], matches: ({ state }) => state === 'held' },
+  unpaid: { filters: ['state=held'], matches: isUnpaid },
   attention: {
     filters: ['owed=true'],
     matches: order => getOutstandingRefund(order) > 0 || getAlertedOrderNumbers().has(order.number),

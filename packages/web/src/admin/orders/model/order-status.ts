@@ -3,6 +3,7 @@ import type { OrderDetails } from '@bazaar/contract'
 import { refundRetryWindowMs } from '@bazaar/contract/api/limits'
 import { sumIssuedRefunds } from '@bazaar/contract/rules/money'
 import { hasOpenWithdrawal, isAbandonedCart, isPickedUp, isPickup } from '@bazaar/contract/rules/order-status'
+import { getVoidReason } from '@bazaar/contract/rules/void-orders'
 import { serverNow } from '../../../shared/clock.ts'
 import { t } from '../../../shared/i18n.ts'
 import { alerts } from '../../state/alerts.ts'
@@ -38,6 +39,7 @@ const progressLabels = {
   refunded: t('Refunded'),
   chargedBack: t('Lost dispute'),
   canceled: t('Canceled'),
+  void: t('Voided test'),
 }
 
 export type OrderProblem = keyof typeof problemLabels
@@ -71,7 +73,7 @@ export const canRefund = (order: OrderDetails, isInquiry = false): boolean =>
 /** Returns what the seller has to deal with, most urgent first. */
 export function listProblems(order: OrderDetails): OrderProblem[] {
   const { payment } = order
-  if (payment?.isVoid) return []
+  if (getVoidReason(order)) return []
 
   const unconfirmedSince = payment?.unconfirmedRefund?.since
   const hasFailedRefund = canRefund(order) && getFailedRefundAmount(order) > 0
@@ -98,7 +100,7 @@ function hasMismatch({ payment, data }: OrderDetails): boolean {
 
 function getProgress(order: OrderDetails): OrderProgress {
   const { state, payment, packed, type } = order
-  if (payment?.isVoid) return 'canceled'
+  if (getVoidReason(order)) return 'void'
   if (payment?.status === 'processing' && state !== 'cancelled') return 'paymentPending'
   if (state === 'held') return isOnlineOrder(order) ? 'inCheckout' : 'unpaid'
   if (isAbandonedCart(order)) return 'abandoned'

@@ -1,8 +1,10 @@
 /** Keeps the orders behind the badges and Home current on every screen, by loading only what has changed. */
 import type { OrderWithBuyer } from '@bazaar/contract'
-import { isVoidPracticeSale } from '@bazaar/contract/rules/order-status'
+import { mayBeSample } from '@bazaar/contract/rules/samples'
+import { getVoidReason } from '@bazaar/contract/rules/void-orders'
 import { ApiRequestError, apiGet, catchApiError, delay } from '../../../shared/api.ts'
 import { reloadOnChange, voidedSalesRevision } from '../../state/changes.ts'
+import { hasOnlySampleProducts } from '../../state/sample-products.ts'
 import { buyerRevision, listChangedSince, noteChangedBuyerPages } from './buyer-changes.ts'
 import {
   cachedOrders,
@@ -32,6 +34,13 @@ type Cursor = {
   /** A skipped event may have voided a sale. The reports then start over, but not until the shop is quieter. */
   hasSkippedEvents?: boolean
 }
+
+// The shop's first own product voids the orders of samples, and no order event tells of that.
+hasOnlySampleProducts.subscribe(() => {
+  voidedSalesRevision.value++
+  const ofSamples = [...cachedOrders.peek().values()].filter(({ lines }) => lines.some(mayBeSample))
+  void catchApiError(() => loadOrdersByNumber(ofSamples.map(({ number }) => number)))
+})
 
 /** Returns a function that stops it. */
 export function syncOrders(): () => void {
@@ -75,7 +84,7 @@ async function loadChanges({ position, index, hasSkippedEvents }: Cursor): Promi
     return { ...(await loadLists()), index: changes.index, hasSkippedEvents: true }
   }
 
-  if (hasSkippedEvents || events.data.some(isVoidPracticeSale)) voidedSalesRevision.value++
+  if (hasSkippedEvents || events.data.some(event => getVoidReason(event) === 'practice')) voidedSalesRevision.value++
 
   const withoutBuyers = cacheOrderEvents(
     events.data.map(({ position: _position, actions: _actions, ...order }): OrderWithBuyer => order),

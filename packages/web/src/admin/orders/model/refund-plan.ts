@@ -10,6 +10,7 @@ import {
   sumRefundsByPurpose,
 } from '@bazaar/contract/rules/money'
 import { hasOpenWithdrawal, isPartlyWithdrawn, isPickedUp, isPickup } from '@bazaar/contract/rules/order-status'
+import { getVoidReason } from '@bazaar/contract/rules/void-orders'
 
 /** The units that the seller has selected, by SKU. */
 export type Quantities = ReadonlyMap<string, number>
@@ -20,7 +21,9 @@ export interface RefundSelection {
 }
 
 const getRefundBalance = (order: OrderDetails) =>
-  hasBeenCharged(order) && order.type !== 'sell' ? calculateRefundBalance(order) : emptyRefundBalance
+  hasBeenCharged(order) && order.type !== 'sell' && !getVoidReason(order)
+    ? calculateRefundBalance(order)
+    : emptyRefundBalance
 
 export const getRefundableAmount = (order: OrderDetails): number => getRefundBalance(order).refundable
 export const getOutstandingRefund = (order: OrderDetails): number => getRefundBalance(order).due

@@ -1,10 +1,11 @@
 /** The Register takes real money in test mode too, so only the owner can tell which of its sales were practice. */
-import type { OrderDetails, OrderLine } from '@bazaar/contract'
-import { getSamplePrice } from '@bazaar/contract/rules/samples'
+import type { OrderDetails } from '@bazaar/contract'
+import { mayBeSample } from '@bazaar/contract/rules/samples'
+import { getVoidReason } from '@bazaar/contract/rules/void-orders'
 import { apiGet } from '../../../shared/api.ts'
 import { t } from '../../../shared/i18n.ts'
 import { useAsyncData } from '../../../shared/ui/hooks.ts'
-import { getLineTitle, isRegisterOrder, isVoidOrder, paymentMethodLabels } from '../../orders/model/order-helpers.ts'
+import { getLineTitle, isRegisterOrder, paymentMethodLabels } from '../../orders/model/order-helpers.ts'
 import { hasBeenCharged } from '../../orders/model/refund-plan.ts'
 import { formatCurrency, formatDateTime } from '../../state/format.ts'
 import { Checkbox } from '../../ui/form.tsx'
@@ -23,8 +24,7 @@ async function fetchPracticeSales(since: string | undefined): Promise<OrderDetai
     ...[...paymentMethodLabels.keys()].map(fetchSampleSales),
   ])
 
-  const isSettled = (order: OrderDetails) => isVoidOrder(order) && order.refundDue === 0
-  const sales = found.flat().filter(order => isRegisterOrder(order) && hasBeenCharged(order) && !isSettled(order))
+  const sales = found.flat().filter(order => isRegisterOrder(order) && hasBeenCharged(order) && !getVoidReason(order))
   return [...new Map(sales.map(sale => [sale.number, sale])).values()].sort((a, b) => b.number - a.number)
 }
 
@@ -46,9 +46,6 @@ async function fetchSampleSales(method: string): Promise<OrderDetails[]> {
 
   return sales
 }
-
-/** A line's price doesn't show whether it was a sample, because the Register can change the price for one sale. */
-const mayBeSample = ({ name, title }: OrderLine): boolean => title === undefined && getSamplePrice(name) !== undefined
 
 interface PracticeSalesProps {
   /** When the test key was entered. Undefined if the store has none. */
