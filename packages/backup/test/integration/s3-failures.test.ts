@@ -145,13 +145,35 @@ t.test('no request waits or grows forever', async t => {
   await t.rejects((await paging.open()).list(), { message: /has too many files/ })
 })
 
-t.test('a download that is cut off fails', async t => {
+t.test('a download that is cut off five times fails', async t => {
   const mock = await startMock(t, (_request, response) => {
     response.writeHead(200, { 'content-length': 100 }).write('half', () => response.destroy())
   })
 
   await t.rejects(buffer((await mock.open()).get('file')), { message: /closed the connection/ })
+  t.equal(mock.requests.length, 5)
 })
+
+for (const knowsRanges of [true, false]) {
+  t.test(
+    `a download that is cut off goes on, from a server that ${knowsRanges ? 'knows' : 'ignores'} ranges`,
+    async t => {
+      const file = 'abcdefghijkl'
+      const ranges: string[] = []
+      const mock = await startMock(t, ({ headers: { range = 'bytes=0-' } }, response) => {
+        const start = knowsRanges ? Number(/\d+/.exec(range)[0]) : 0
+        const end = 4 * ranges.push(range)
+        const headers = { 'content-length': 12 - start, ...(start > 0 && { 'content-range': `bytes ${start}-11/12` }) }
+
+        // Ending only the socket lets the client read what was sent.
+        response.writeHead(start > 0 ? 206 : 200, headers).write(file.slice(start, end), () => response.socket.end())
+      })
+
+      t.equal(String(await buffer((await mock.open()).get('file'))), file)
+      t.equal(ranges.length, 3)
+    },
+  )
+}
 
 t.test('a redirect is not followed', async t => {
   const target = await startMock(t, (_request, response) => response.end(emptyListing))
