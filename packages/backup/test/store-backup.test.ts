@@ -22,7 +22,6 @@ import { storeBackup } from '../src/worker/store-backup.ts'
 const shopId = '0123456789ab'
 const nameBackup = (sequence: number, id = shopId) => `bazaar-${id}-00000${sequence}-20200101T0${sequence}0000Z.jsonl`
 
-/** With a fifth backup, the second one expires. */
 const existingNames = [
   ...[1, 2, 3, 4].map(sequence => nameBackup(sequence)),
   nameBackup(2, 'ffffffffffff'),
@@ -42,6 +41,16 @@ function setUp(t: Test) {
   return { directory, destination: new DirectoryDestination(directory), list: () => readdirSync(directory).sort() }
 }
 
+/** Adds a backup on each of eight later dates. With one more, only the first of the four on 2020-01-01 is kept. */
+function addLaterDates(directory: string) {
+  const names = [12, 11, 10, 9, 8, 7, 6, 5].map(day => {
+    const digits = String(day).padStart(2, '0')
+    return `bazaar-${shopId}-0000${digits}-202001${digits}T030000Z.jsonl`
+  })
+  for (const name of names) writeFileSync(join(directory, name), 'earlier')
+  return { names, series: { ...series, verifiedNames: [...existingNames, ...names] } }
+}
+
 async function produce(output: BackupOutput) {
   const order = encodeLogEvent({ type: 'buy', number: 1, name: 'Tux', quantity: 1, price: 5, at: 1, key: 'a' })
   const writer = new BackupWriter(output)
@@ -55,25 +64,28 @@ async function produce(output: BackupOutput) {
 t.test("a verified backup replaces the shop's expired ones and the remains of a killed upload", async t => {
   const { directory, destination, list } = setUp(t)
   writeFileSync(join(directory, `${nameBackup(5)}.0a.incomplete`), 'half')
+  const later = addLaterDates(directory)
 
-  const { backups, cleanupProblem } = await storeBackup(destination, series, produce)
+  const { backups, cleanupProblem } = await storeBackup(destination, later.series, produce)
   const names = backups.map(({ name }) => name)
-  assertShape(t, names, [/-000005-20210301T235959Z/, nameBackup(4), nameBackup(3), nameBackup(1)])
+  assertShape(t, names, [/-000013-20210301T235959Z/, ...later.names, nameBackup(1)])
   t.strictSame(list(), [...names, nameBackup(2, 'ffffffffffff'), 'notes.txt'].sort())
   t.equal(cleanupProblem, null)
 })
 
-t.test('only the three latest backups keep their changes', async t => {
-  const { destination, list } = setUp(t)
+t.test('only the backups of the last nine dates keep their changes', async t => {
+  const { directory, destination, list } = setUp(t)
+  const later = addLaterDates(directory)
   const nameFolder = (sequence: number, id = shopId) => nameBackup(sequence, id).replace('.jsonl', '.changes')
-  const kept = [nameFolder(3), nameFolder(4), nameFolder(2, 'ffffffffffff'), 'photos.changes']
+  const recent = later.names.map(name => name.replace('.jsonl', '.changes'))
+  const kept = [...recent, nameFolder(2, 'ffffffffffff'), 'photos.changes']
 
   // The first folder's backup is already gone.
   for (const name of [nameFolder(0), nameFolder(1), nameFolder(2), ...kept]) {
     await destination.openFolder(name).put('file', Readable.from([Buffer.from('changes')]))
   }
 
-  await storeBackup(destination, series, produce)
+  await storeBackup(destination, later.series, produce)
   t.strictSame(
     list().filter(name => name.endsWith('.changes')),
     kept.sort(),
@@ -122,7 +134,7 @@ t.test('an unverified backup counts only once it has been read back', async t =>
   assertShape(
     t,
     result.backups.map(({ name }) => name),
-    [/-000008-/, intact, nameBackup(4), nameBackup(1)],
+    [/-000008-/, intact, ...[4, 3, 2, 1].map(sequence => nameBackup(sequence))],
   )
   t.strictSame([result.unverifiedTimes, result.foreignBackups], [[3000], []])
   t.strictSame(
@@ -160,11 +172,11 @@ t.test('a backup that fails midway leaves the destination as it was', async t =>
 })
 
 t.test('a destination that forbids deleting keeps the new backup, and the problem is reported', async t => {
-  const { destination } = setUp(t)
+  const { directory, destination } = setUp(t)
   destination.delete = () => Promise.reject(new DestinationError('no-permission', 'no permission to delete'))
 
-  const { backups, cleanupProblem } = await storeBackup(destination, series, produce)
-  t.equal(backups.length, 5)
+  const { backups, cleanupProblem } = await storeBackup(destination, addLaterDates(directory).series, produce)
+  t.equal(backups.length, 13)
   t.hasStrict(cleanupProblem, { cause: 'cleanup-failed', message: 'no permission to delete' })
 })
 
