@@ -234,7 +234,7 @@ function toRebuiltOrder(snapshot: PaymentSnapshot, currency: string, now: number
   }
 
   const shipping = delivery ? [{ title: delivery, price: fromMinorUnits(session.shipping, currency) }] : []
-  const warning = `This order was lost with a disk, and has been rebuilt from Stripe. It may already have shipped as order ${oldNumber}.`
+  const warning = `This order was missing from the shop, and has been rebuilt from Stripe. It may already have shipped as order ${oldNumber}.`
   const items = snapshot.lines.map(({ quantity, title }) => `${quantity} × ${title}`).join(', ')
   const message = (warning + soldItemsLabel + items).slice(0, maxWarningLength).toWellFormed()
 
