@@ -37,30 +37,46 @@ t.test("the changes go on after the leader's node dies", { skip: s3SkipReason },
   t.match(await newServer.runOrThrow('restore', url), /added the changes up to .*\nrestored 2 orders/)
 })
 
-t.test('a lost database comes back with its changes', { skip: s3SkipReason || postgresSkipReason }, async t => {
-  const { url, directory, options } = await startBucket(t)
-  const postgres = await PostgresServer.create()
-  t.teardown(() => postgres.destroy())
-  const server = await addServer(t, postgres.url, options)
+t.test(
+  'a database goes back without its erased customers, and then to its latest state',
+  { skip: s3SkipReason || postgresSkipReason },
+  async t => {
+    const { url, directory, options } = await startBucket(t)
+    const postgres = await PostgresServer.create()
+    t.teardown(() => postgres.destroy())
+    const server = await addServer(t, postgres.url, options)
 
-  for (const name of ['Kim Example', 'Lou Example']) {
-    await server.requestOrThrow('PUT', `/orders/${await buyOneUnit(server.url)}/address`, { name })
+    for (const name of ['Kim Example', 'Lou Example']) {
+      await server.requestOrThrow('PUT', `/orders/${await buyOneUnit(server.url)}/address`, { name })
+      await waitForStoredChanges(server, directory)
+    }
+    const beforeErasure = new Date().toISOString()
+    await server.requestOrThrow('DELETE', '/orders/1/address')
+    await buyOneUnit(server.url)
     await waitForStoredChanges(server, directory)
-  }
-  await server.requestOrThrow('DELETE', '/orders/1/address')
-  await waitForStoredChanges(server, directory)
-  await server.cutPower()
+    await server.cutPower()
 
-  postgres.sql('CREATE DATABASE restored')
-  const BAZAAR_DATABASE = postgres.url.replace(/\w+$/, 'restored')
-  const environment = { ...options.environment, BAZAAR_DATABASE, BAZAAR_REPLICAS: '1', ADMIN_TOKEN: sharedOwnerToken }
-  const newServer = new TestShop(t, { environment })
-  t.match(await newServer.runOrThrow('restore', url), 'restored 2 orders')
+    const environment = { ...options.environment, BAZAAR_REPLICAS: '1', ADMIN_TOKEN: sharedOwnerToken }
+    const newServer = new TestShop(t, { environment })
+    const restoreInto = async (database: string, ...args: string[]) => {
+      postgres.sql(`CREATE DATABASE ${database}`)
+      newServer.environment.BAZAAR_DATABASE = postgres.url.replace(/\w+$/, database)
+      const output = await newServer.runOrThrow('restore', ...args)
 
-  const countBodiesWith = (name: string) =>
-    postgres.sql(`SELECT count(*) FROM bazaar_bodies WHERE position('${name}' IN bytes) > 0`, 'restored')
-  t.strictSame(['Kim Example', 'Lou Example'].map(countBodiesWith), ['0', '1'])
+      const countBodiesWith = (name: string) =>
+        postgres.sql(`SELECT count(*) FROM bazaar_bodies WHERE position('${name}' IN bytes) > 0`, database)
+      t.strictSame(['Kim Example', 'Lou Example'].map(countBodiesWith), ['0', '1'])
 
-  await newServer.up()
-  t.hasStrict(await newServer.requestOrThrow('GET', '/orders/2/address'), { name: 'Lou Example' })
-})
+      await newServer.up()
+      t.hasStrict(await newServer.requestOrThrow('GET', '/orders/2/address'), { name: 'Lou Example' })
+      await newServer.runOrThrow('down')
+      return output
+    }
+
+    const output = await restoreInto('rewound', url, '--until', beforeErasure)
+    t.match(output, /restored 2 orders.*\nleft out the later changes, with 1 order\n/)
+
+    const undo = /restore (.*) --database NEW_EMPTY_DATABASE_URL/.exec(output)[1].split(' ')
+    t.match(await restoreInto('restored', ...undo), 'restored 3 orders')
+  },
+)

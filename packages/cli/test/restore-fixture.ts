@@ -42,6 +42,15 @@ export class TestRestore {
   databaseError: Error | null = null
   recover = () => 0
 
+  /** An event may have a `term`, as the entries of a restored log do. Later events keep that term. */
+  get lines(): string[] {
+    let lastTerm = 1
+    return this.events.map(({ term = lastTerm, ...event }, index) => {
+      lastTerm = term
+      return encodeLogLine(index + 1, term, encodeLogEvent(event as LogEvent))
+    })
+  }
+
   /** Adds a paid order for one Tux, and returns the index of its entry. */
   addOrder(number: number, fields: object = {}): number {
     const lines = [{ name: 'Tux', quantity: 1, price: 10, returned: 0, stock: -1 }]
@@ -49,10 +58,10 @@ export class TestRestore {
     return this.events.push({ ...order, key: `order-${number}`, lines, created: longAgo, ...fields })
   }
 
-  addRecord(path: string, value = '{}', content?: Buffer): void {
+  addRecord(path: string, value = '{}', content?: Buffer, at = longAgo): void {
     const serial = this.events.length
     const change = { path, value, body: content && this.#addBody(`1-${serial}`, content) }
-    this.events.push({ type: 'records', serial, changes: [change], at: longAgo, key: '' })
+    this.events.push({ type: 'records', serial, changes: [change], at, key: '' })
   }
 
   async writeBackup(name = 'backup.jsonl'): Promise<string> {
@@ -61,8 +70,7 @@ export class TestRestore {
     for (const [id, salted] of this.bodies) await writer.writeBody(id, salted)
 
     const log = new BackupLog()
-    const lines = this.events.map((event, index) => encodeLogLine(index + 1, 1, encodeLogEvent(event as LogEvent)))
-    await writer.writeLines(log.consume(Buffer.from(lines.join(''))))
+    await writer.writeLines(log.consume(Buffer.from(this.lines.join(''))))
     await writer.writeTrailer(log, this.trailer)
 
     writeFileSync(join(this.root, name), Buffer.concat(chunks))

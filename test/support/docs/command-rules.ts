@@ -24,6 +24,7 @@ const excludedCommands: [pattern: RegExp, reason: string][] = [
   [/\bBACKUP\b/, 'test/cluster/postgres-move.test.ts runs them with a database of its own'],
   [/\/mnt\/new\/shop/, 'they move the shared shop; test/cli/restore.test.ts has its own'],
   [/\b(RESIZED|REWOUND)\b/, 'test/cluster/node-upkeep.test.ts runs them on a cluster'],
+  [/restore \/mnt\/backups --list/, 'it needs nightly backups, which test/cli/going-back.test.ts has'],
   [/bazaar archive |restore .*--replace/, 'they close the shop; test/cli/replace-shop.test.ts has its own'],
   [/\bSINCE\b|all\.copy|\bbooks\b|up -d --port 0/, 'test/cli/archive.test.ts runs them on a shop with old orders'],
   [/orders --tracking |"tracking":/, 'they need orders to ship, which test/store/shipping.test.ts has'],

@@ -1,0 +1,175 @@
+import { readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import t from 'tap'
+import { setNow } from '../../../test/support/set-now.ts'
+import { atMinute, ShopWithChanges, untilMinute } from './changes-fixture.ts'
+
+const restoreAt = (shop: ShopWithChanges, minute: number) => shop.restoreOrders(shop.root, ...untilMinute(minute))
+const tryChoicesAt = (shop: ShopWithChanges, minute: number) => shop.tryChoices(shop.root, ...untilMinute(minute))
+
+t.test('--until stops inside a change file, and keeps only the buyers of the orders before it', async t => {
+  const shop = await ShopWithChanges.create()
+  shop.sell(2)
+  shop.saveBody(2, 'buyers/0', { 2: { note: 'two' } })
+  shop.sell(3)
+  shop.saveBody(3, 'buyers/0', { 2: { note: 'two' }, 3: { note: 'three' } })
+  shop.send(60)
+
+  t.strictSame(await restoreAt(shop, 1.9), ['1'])
+  t.strictSame(await restoreAt(shop, 3), ['1', '2', '3'])
+  t.strictSame(await restoreAt(shop, 2.9), ['1', '2'])
+  t.strictSame(shop.readBody('buyers/0'), { 2: { note: 'two' } })
+  t.notMatch(shop.output, 'warning')
+
+  const { entries } = shop.readLog()
+  const added = entries.find(({ index, type }) => index > 5 && type === 'records')
+  t.ok(added.term > 250_000, "the old shop's entry at that index can't pass for the added one")
+})
+
+t.test('a record that changed on both sides of the time is as at the end of the closest file', async t => {
+  const shop = await ShopWithChanges.create()
+  shop.saveBody(2, 'store/image/Tux', { version: 1 })
+  shop.saveBody(2, 'store/image/Mug', {})
+  shop.saveBody(4, 'store/image/Tux', { version: 2 })
+  shop.events.push({ type: 'records', serial: 9, changes: [{ path: 'store/image/Mug' }], at: atMinute(4), key: 'a' })
+  shop.send(5)
+  shop.saveBody(6, 'store/image/Tux', { version: 3 })
+  shop.beginRun()
+  shop.send(7)
+
+  await restoreAt(shop, 3)
+  t.strictSame(shop.readBody('store/image/Tux'), { version: 2 })
+  t.equal(shop.readLog().records.get('store/image/Mug'), undefined)
+  t.match(shop.output, /warning: .* are as of 2020-01-01T00:05:00.000Z: store\/image\/Tux, store\/image\/Mug\n/)
+})
+
+t.test('who may order is as at the time, and not as at the end of its file', async t => {
+  const shop = await ShopWithChanges.create()
+  shop.addRecord('order-access', 'token', undefined, atMinute(2))
+  shop.addRecord('order-access', 'open', undefined, atMinute(4))
+  shop.send(5, { access: { isClosed: false, isOpen: true } })
+
+  await restoreAt(shop, 3)
+  t.equal(shop.read('orders-setting'), 'token\n')
+})
+
+t.test("the old time in a restore's own entries doesn't bring in later orders", async t => {
+  const shop = await ShopWithChanges.create()
+  shop.sell(2, 4)
+  shop.events.push({ type: 'records', serial: 0, changes: [{ path: 'a', value: '' }], at: atMinute(1), key: '' })
+  shop.send(5)
+
+  t.strictSame(await restoreAt(shop, 3), ['1', '2'])
+})
+
+t.test('a time before the first backup is refused, with that backup as the choice', async t => {
+  const shop = await ShopWithChanges.create()
+  shop.sendOrders(2)
+
+  for (const [minute, problem] of [
+    [-1, 'no backup from before that time'],
+    [0.01, 'finished after that time'],
+  ]) {
+    const { message, choices } = await tryChoicesAt(shop, minute)
+    t.match(message, problem)
+    t.strictSame(choices, [['1']])
+  }
+})
+
+t.test('a time without a change file is restored only if the next backup shows that nothing changed', async t => {
+  const shop = await ShopWithChanges.create()
+  shop.sendOrders(2)
+  shop.saveBody(3, 'backup-progress', {})
+  shop.sell(5)
+  await shop.backUp(9)
+
+  t.strictSame(await restoreAt(shop, 4.9), ['1', '2'])
+  t.strictSame((await tryChoicesAt(shop, 5)).choices, [
+    ['1', '2'],
+    ['1', '2', '5'],
+  ])
+
+  shop.saveBody(10, 'store/settings', {})
+  await shop.backUp(12)
+  t.match((await tryChoicesAt(shop, 11)).message, 'no change file covers that time')
+})
+
+t.test("a time is refused if the next backup can't show that nothing changed", async t => {
+  const shop = await ShopWithChanges.create()
+  const [file] = shop.sendOrders(2)
+  shop.events.splice(2)
+  shop.events.push({ type: 'restored', lastOrder: 100, position: 1000, key: '' })
+  shop.saveBody(8, 'backup-progress', {})
+  const archived = await shop.backUp(9)
+
+  t.strictSame(await restoreAt(shop, 7), ['1', '2'])
+  t.match((await tryChoicesAt(shop, 8.5)).message, 'no change file covers', 'the shop was archived by then')
+
+  rmSync(dirname(file), { recursive: true })
+  t.strictSame((await tryChoicesAt(shop, 7)).choices, [['1'], []], 'the changes have expired')
+
+  writeFileSync(archived, readFileSync(archived).subarray(0, -80))
+  t.strictSame((await tryChoicesAt(shop, 7)).choices, [['1']], 'the next backup is damaged')
+})
+
+t.test("--replace refuses a time whose orders the shop hasn't sent", async t => {
+  const shop = await ShopWithChanges.create()
+  shop.sendOrders(2)
+  shop.sell(4)
+  shop.install()
+
+  await t.rejects(shop.runFrom(shop.root, '--replace', ...untilMinute(5)), { message: /hasn't sent.*00:02:00.000Z$/s })
+  t.strictSame(shop.listOrders(), ['1', '2', '4'])
+
+  await shop.runFrom(shop.root, '--replace', ...untilMinute(3))
+  t.strictSame(shop.listOrders(), ['1', '2'])
+  t.match(shop.output, /orders are in \S+replaced-\S+; the backup lacks 1 of them/)
+})
+
+for (const [name, sendAhead] of Object.entries({
+  'in one change file': () => {},
+  'in separate change files': (shop: ShopWithChanges) => void shop.send(900),
+  'with a backup in between': async (shop: ShopWithChanges) => void (await shop.backUp(901)),
+})) {
+  t.test(`after a clock that ran ahead, times are restored from its correction on, ${name}`, async t => {
+    const shop = await ShopWithChanges.create()
+    shop.sendOrders(2)
+    shop.addOrder(3, { at: atMinute(900) })
+    await sendAhead(shop)
+    shop.sell(10, 12)
+    shop.send(12)
+    shop.sendOrders(14)
+
+    t.strictSame(await restoreAt(shop, 2), ['1', '2'])
+    t.strictSame(await restoreAt(shop, 12), ['1', '2', '3', '10', '12'])
+    t.strictSame(await restoreAt(shop, 13), ['1', '2', '3', '10', '12'])
+
+    const { message, choices } = await tryChoicesAt(shop, 5)
+    t.match(message, "the shop's clock was ahead")
+    t.strictSame(choices[0], ['1', '2'])
+    t.strictSame(choices[1].slice(0, 4), ['1', '2', '3', '10'])
+  })
+}
+
+t.test('a time is refused while the only later changes are in the future', async t => {
+  const shop = await ShopWithChanges.create()
+  shop.sendOrders(2, 900)
+  setNow(t, () => atMinute(10))
+
+  t.strictSame((await tryChoicesAt(shop, 5)).choices, [
+    ['1', '2'],
+    ['1', '2', '900'],
+  ])
+})
+
+t.test("a clock that was years behind for a moment doesn't bring in later orders", async t => {
+  const shop = await ShopWithChanges.create()
+  shop.sendOrders(2)
+  shop.sell(4)
+  shop.addOrder(5, { at: Date.UTC(2010, 0, 1) })
+  shop.send(-1e6)
+  shop.sendOrders(6)
+
+  t.strictSame(await restoreAt(shop, 3), ['1', '2'])
+  t.strictSame(await shop.restoreOrders(join(shop.root, shop.backup), ...untilMinute(6)), ['1', '2', '4', '5', '6'])
+})
