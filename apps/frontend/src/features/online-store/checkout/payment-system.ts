@@ -30,6 +30,9 @@ const tickMs = 1000
 /** The pause after a reconciliation has failed. */
 const reconcileRetryMs = 60 * 60 * 1000
 
+/** How long a frontend that is stopping waits for the Stripe usage to be saved. */
+const finalSaveTimeoutMs = 1000
+
 export interface PaymentSystemDeps
   extends StoreOrdersDeps,
     PaymentBasics<'records' | 'positions' | 'buyers' | 'isJobRunner' | 'clock' | 'wallClock' | 'warn'>,
@@ -222,6 +225,16 @@ export class PaymentSystem {
     }
 
     await Promise.all(this.tasks.map(repeat))
+  }
+
+  /** Saves the Stripe usage. Without a leader, it gives up soon, so that the process still stops in time. */
+  async stop(): Promise<void> {
+    const { account, allowance, clock } = this.#deps
+    if (account.stripe === null) return
+
+    const task = new BackgroundTask('save the count of reads from Stripe', this.#deps)
+    const saving = task.attempt(() => allowance.save())
+    await waitAtMost(clock, finalSaveTimeoutMs, saving)
   }
 
   async #refresh(): Promise<void> {

@@ -1,6 +1,7 @@
 import { setImmediate } from 'node:timers/promises'
 import { dayMs, hourMs, recordPaths } from '@bazaar/contract'
 import t from 'tap'
+import { Random } from '../../../../../../test/simulation/random.ts'
 import { StripeEventFeed } from '../../../../src/features/online-store/payments/event-feed.ts'
 import { FakeRecords } from '../../../fixtures/fake-records.ts'
 
@@ -162,7 +163,7 @@ function setUpFeed(orders: Record<string, string> = {}) {
     state.events.unshift({ id, createdAt: state.now, sessionId: null, intentId: null, shopTag: null, ...event })
   }
 
-  return { feed: createFeed(), createFeed, state, stripe, failingIds, addEvent }
+  return { feed: createFeed(), createFeed, records, state, stripe, failingIds, addEvent }
 }
 
 t.test('what an event leads to', async t => {
@@ -196,6 +197,67 @@ t.test('a poll begins five minutes before the newest known event, and at the sta
   await feed.drain()
 
   t.strictSame(state.since, [0, 86_100_000, 86_100_000, 0])
+})
+
+t.test('the cursor is saved at the first event, and then after every 25', async t => {
+  const { feed, records, state, addEvent } = setUpFeed()
+  const savedAfter: number[] = []
+
+  for (let count = 1; count <= 60; count++) {
+    const { index } = records
+    state.now += hourMs
+    addEvent({})
+    await feed.drain()
+    await feed.drain()
+    if (records.index > index) savedAfter.push(count)
+  }
+  t.strictSame(savedAfter, [1, 26, 51])
+})
+
+for (const seed of [1, 2, 3]) {
+  t.test(`no event is lost to crashes and failures, and a restart repeats few, with seed ${seed}`, async t => {
+    const random = new Random(seed)
+    const ids = Array.from({ length: 300 }, (_, index) => `pi_${index}`)
+    const setup = setUpFeed(Object.fromEntries(ids.map(id => [id, 'paid'])))
+    const { createFeed, records, state, stripe, failingIds, addEvent } = setup
+    stripe.listEventPages = async function* (since: number) {
+      yield state.events.filter(({ createdAt }) => createdAt >= since)
+    }
+
+    let { feed } = setup
+    for (const id of ids) {
+      state.now += hourMs
+      addEvent({ intentId: id })
+      if (random.chance(0.05)) failingIds.add(id)
+      if (random.chance(0.1)) failingIds.clear()
+      if (random.chance(0.1)) feed = createFeed()
+
+      records.isUpgrading = random.chance(0.1)
+      if (random.chance(0.8)) await feed.drain().catch(() => {})
+    }
+
+    records.isUpgrading = false
+    failingIds.clear()
+    await feed.drain()
+    t.strictSame(new Set(state.handled.splice(0)), new Set(ids.map(id => `settle ${id}`)))
+
+    await createFeed().drain()
+    t.ok(state.handled.length <= 25, `${state.handled.length} events are repeated`)
+  })
+}
+
+t.test('a failed payment is retried without a restart, and only until it succeeds', async t => {
+  const { feed, state, failingIds, addEvent } = setUpFeed({ pi_1: 'paid' })
+  addEvent({})
+  await feed.drain()
+
+  addEvent({ intentId: 'pi_1' })
+  failingIds.add('pi_1')
+  await feed.drain()
+  failingIds.clear()
+  await feed.drain()
+  await feed.drain()
+  t.strictSame(state.handled, ['settle pi_1'])
 })
 
 t.test("a payment that fails on one server is retried, although another server's poll ends later", async t => {

@@ -165,28 +165,29 @@ testRows('an unpaid order', [
 ])
 
 testRows('a payment', [
-  ['places a reserved order', held, paid, update(charged, place())],
-  ['places an order after its deadline', held, paid, update(charged, place()), { now: now + hourMs }],
-  ['places an expired order', createOrder('expired', processing), paid, update(charged, place())],
+  ['places a reserved order', held, paid, update(synced, place())],
+  ['leaves its refunds to the next step', held, withRefunds(['succeeded', 500]), update(charged, place())],
+  ['places an order after its deadline', held, paid, update(synced, place()), { now: now + hourMs }],
+  ['places an expired order', createOrder('expired', processing), paid, update(synced, place())],
   [
     'is refunded if the stock is gone',
     createOrder('expired', open),
     paid,
-    update({ ...charged, ...lateRefund }, cancelLate()),
+    update({ ...synced, ...lateRefund }, cancelLate()),
     { wasRejected: true },
   ],
   [
     'is refunded if the order was canceled',
     createOrder('cancelled', unpaid),
     paid,
-    update({ ...charged, ...lateRefund }, cancelLate()),
+    update({ ...synced, ...lateRefund }, cancelLate()),
   ],
   [
     'books its discount together with the cancellation, which the leader accepts',
     createOrder('cancelled', processing),
     createSnapshot({ total: 2000, discount: 500 }),
     update(
-      { ...charged, amount: 20, ...lateRefund, refundRequest: { total: 20 } },
+      { ...synced, amount: 20, ...lateRefund, refundRequest: { total: 20 } },
       cancelLate({ title: 'Discount', price: -5 }),
     ),
   ],
@@ -194,20 +195,20 @@ testRows('a payment', [
     'needs no refund and no alert if the canceled order was free',
     createOrder('cancelled', unpaid),
     createSnapshot({ total: 0, discount: 2500 }, { lines: [] }),
-    update({ ...charged, amount: 0 }, cancelLate({ title: 'Discount', price: -25 })),
+    update({ ...synced, amount: 0 }, cancelLate({ title: 'Discount', price: -25 })),
   ],
   [
     'keeps what each line cost if it comes too late',
     createOrder('cancelled', unpaid),
     createSnapshot({}, { lines: [{ ...mugs, total: 1667 }] }),
-    update({ ...charged, lineTotals: [16.67], ...lateRefund }, cancelLate()),
+    update({ ...synced, lineTotals: [16.67], ...lateRefund }, cancelLate()),
   ],
   [
     'is reported if staff marked the order as paid',
     createOrder('placed', open),
     paid,
     update({
-      ...charged,
+      ...synced,
       mismatch: { message: 'This order was marked as paid, and the customer also paid through Stripe.', since: now },
     }),
   ],
@@ -229,25 +230,25 @@ testRows("Stripe's amounts", [
     'a discount on one product stays with it, in whatever order Stripe lists the lines',
     mugsAndCaps,
     createSnapshot({ total: 3500, discount: 500 }, { lines: [{ ...mugs, name: 'cap', total: 1500 }, mugs] }),
-    update({ ...charged, amount: 35, lineTotals: [20, 15] }, placeWith('Discount', -5)),
+    update({ ...synced, amount: 35, lineTotals: [20, 15] }, placeWith('Discount', -5)),
   ],
   [
     "a line's total isn't used if staff have changed its quantity since",
     held,
     createSnapshot({}, { lines: [{ ...mugs, quantity: 1, total: 1000 }] }),
-    update(charged, place()),
+    update(synced, place()),
   ],
   [
     'a discount is an adjustment',
     held,
     createSnapshot({ total: 2500 - 333, discount: 333 }, { lines: [{ ...mugs, total: 2000 - 333 }] }),
-    update({ ...charged, amount: 21.67, lineTotals: [16.67] }, place({ title: 'Discount', price: -3.33 })),
+    update({ ...synced, amount: 21.67, lineTotals: [16.67] }, place({ title: 'Discount', price: -3.33 })),
   ],
   [
     'inclusive tax is only stored',
     held,
     createSnapshot({ tax: 399 }, { lines: [{ ...mugs, tax: 319 }] }),
-    update({ ...charged, tax: 3.99, lineTaxes: [3.19] }, place()),
+    update({ ...synced, tax: 3.99, lineTaxes: [3.19] }, place()),
   ],
   [
     'exclusive tax is an adjustment',
@@ -257,7 +258,7 @@ testRows("Stripe's amounts", [
       { lines: [{ ...mugs, total: 2000 + 165, tax: 165, isTaxIncluded: false }] },
     ),
     update(
-      { ...charged, amount: 27.06, tax: 2.06, lineTotals: [21.65], lineTaxes: [1.65] },
+      { ...synced, amount: 27.06, tax: 2.06, lineTotals: [21.65], lineTaxes: [1.65] },
       place({ title: 'Tax', price: 2.06 }),
     ),
   ],
@@ -266,7 +267,7 @@ testRows("Stripe's amounts", [
     createOrder('held', open, { extras: [] }),
     createSnapshot({ total: 0, discount: 2000, intentId: null }, { lines: [{ ...mugs, total: 0 }] }),
     update(
-      { ...charged, intentId: undefined, amount: 0, lineTotals: [0] },
+      { ...synced, intentId: undefined, amount: 0, lineTotals: [0] },
       { change: { state: 'placed', extras: [{ title: 'Discount', price: -20 }] } },
     ),
   ],
@@ -277,7 +278,7 @@ testRows("Stripe's amounts", [
     createSnapshot({ total: 2501 }),
     update(
       {
-        ...charged,
+        ...synced,
         amount: 25.01,
         mismatch: { message: 'Stripe charged 25.01 EUR, which differs from the order by 0.01 EUR.', since: now },
       },
@@ -288,7 +289,7 @@ testRows("Stripe's amounts", [
     'yen have no decimals',
     held,
     createSnapshot({ total: 25 }, { lines: [{ ...mugs, total: 20 }] }),
-    update({ ...charged, currency: 'JPY', decimals: 0 }, place()),
+    update({ ...synced, currency: 'JPY', decimals: 0 }, place()),
     { currency: 'JPY' },
   ],
 ])
@@ -528,7 +529,7 @@ testRows('a dispute', [
   ],
 ])
 
-const legacyCharged = { ...charged, deadline: undefined }
+const legacyCharged = { ...synced, deadline: undefined }
 const legacyHeld = createOrder('held', undefined, { data: { page: 'cs_live_1' } })
 const legacyData = { page: 'cs_live_1', payment: 'pi_1' }
 

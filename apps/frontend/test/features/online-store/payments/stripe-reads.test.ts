@@ -1,4 +1,5 @@
 import { setImmediate } from 'node:timers/promises'
+import { recordPaths } from '@bazaar/contract'
 import t from 'tap'
 import { ManualClock } from '../../../../../../packages/contract/test/manual-clock.ts'
 import { SessionCache } from '../../../../src/features/online-store/checkout/session-cache.ts'
@@ -82,7 +83,7 @@ t.test('spare reads, as another server sees them', async t => {
       const allowance = new ReadAllowance(records, () => (100 - daysAgo) * dayMs)
       for (let read = 0; read < reads; read++) allowance.observeResponse('Events: Read', null)
       for (let sale = 0; sale < sales; sale++) allowance.countSale()
-      await allowance.saveIfDue()
+      await allowance.save()
     }
 
     t.equal(new ReadAllowance(records, () => 100 * dayMs).hasSpareReads, expected, title)
@@ -102,24 +103,45 @@ t.test('only reads that reach the account count, even before they are saved', as
   t.notOk(allowance.hasSpareReads)
 })
 
-t.test('reads are saved 25 at a time', async t => {
+t.test('reads are saved 150 at a time', async t => {
   const records = new FakeRecords()
   const allowance = new ReadAllowance(records, () => 0)
   const savedAfter: number[] = []
 
-  for (let readCount = 1; readCount <= 51; readCount++) {
+  for (let readCount = 1; readCount <= 301; readCount++) {
     const { index } = records
     allowance.observeResponse('Events: Read', null)
     await allowance.saveIfDue()
     if (records.index > index) savedAfter.push(readCount)
   }
-  t.strictSame(savedAfter, [25, 50])
+  t.strictSame(savedAfter, [150, 300])
 })
 
-t.test('a sale that is saved earns its reads only once', async t => {
+t.test('sales are saved on the day after the first one, and a few reads alone are not', async t => {
+  const records = new FakeRecords()
+  let now = 10.5 * dayMs
+  const allowance = new ReadAllowance(records, () => now)
+  const getSavedAt = async (day: number) => {
+    now = day * dayMs
+    await allowance.saveIfDue()
+    return JSON.parse(records.get(recordPaths.stripeUsage)?.value ?? '{}')
+  }
+
+  allowance.countSale()
+  t.strictSame(await getSavedAt(10.9), {})
+
+  now = 11.1 * dayMs
+  allowance.countSale()
+  t.strictSame(await getSavedAt(11.1), { 11: { reads: 0, sales: 2 } })
+
+  allowance.observeResponse('Events: Read', null)
+  t.strictSame(await getSavedAt(13), { 11: { reads: 0, sales: 2 } })
+})
+
+t.test('a sale that is saved earns its reads only once, even if two saves overlap', async t => {
   const allowance = new ReadAllowance(new FakeRecords(), () => 0)
   for (let sale = 0; sale < 40; sale++) allowance.countSale()
-  await allowance.saveIfDue()
+  await Promise.all([allowance.save(), allowance.save()])
 
   for (let read = 1; read < 10_000; read++) allowance.observeResponse('Events: Read', null)
   t.equal(allowance.hasSpareReads, true)
