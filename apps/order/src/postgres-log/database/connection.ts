@@ -17,8 +17,9 @@ const tlsRefusalPattern = /does not support SSL|error establishing an SSL|before
 const rejectedConnectionCode = '28000'
 
 /**
- * Connects to one server. With `sslmode=prefer`, or if nothing says whether to use TLS, it encrypts if the server can,
- * and like psql, doesn't check the certificate. See `connectClient` for `hurry`.
+ * Connects to one server. With `sslmode=prefer` or `allow`, or if nothing says whether to use TLS, it encrypts if the
+ * server can. Like psql, it then checks the certificate only if the URL names a root certificate file. See
+ * `connectClient` for `hurry`.
  */
 export async function openConnection(url: string, config: pg.ClientConfig, hurry: Promise<void>): Promise<pg.Client> {
   const connect = (url: string): Promise<pg.Client> => connectClient(createClient(url, config), hurry)
@@ -28,9 +29,10 @@ export async function openConnection(url: string, config: pg.ClientConfig, hurry
   // back to a plain connection, so this function does.
   const withMode = (mode: string): string => `${url}${url.includes('?') ? '&' : '?'}uselibpqcompat=true&sslmode=${mode}`
   try {
-    return await connect(withMode('prefer'))
+    return await connect(withMode(readParameters(url).sslrootcert ? 'verify-ca' : 'prefer'))
   } catch (error) {
-    // Other errors are final, so that a timeout or a wrong password never leads to a plain connection.
+    // Other errors are final, so that a timeout, a wrong password, or an untrusted certificate never leads to a plain
+    // connection.
     if (!tlsRefusalPattern.test((error as Error).message) && !isRejected(error)) throw error
 
     return connect(withMode('disable')).catch(plainError => {
@@ -45,7 +47,7 @@ function prefersTls(url: string, config: pg.ClientConfig): boolean {
   if (!sslmode && ssl !== undefined) return false
 
   const mode = sslmode || getSslModeVariable()
-  if (mode) return mode === 'prefer' && sslrootcert !== 'system'
+  if (mode) return (mode === 'prefer' || mode === 'allow') && sslrootcert !== 'system'
 
   const client = createClient(url, config)
   return !client.host.startsWith('/') && !client.ssl

@@ -87,7 +87,9 @@ t.test('a URL without sslmode is encrypted, unless something else chooses a mode
     ['127.0.0.1', 'application_name=shop', 'encrypted'],
     ['localhost', 'sslmode=', 'encrypted'],
     ['localhost', 'sslmode=prefer', 'encrypted'],
+    ['localhost', 'sslmode=allow', 'encrypted'],
     ['localhost', 'sslmode=prefer&sslrootcert=system', untrusted],
+    ['localhost', 'sslmode=allow&sslrootcert=system', untrusted],
     ['127.0.0.1', 'sslmode=disable', 'plain'],
     ['127.0.0.1', 'ssl=0', 'plain'],
   ])
@@ -105,6 +107,8 @@ for (const [name, value] of [
     await assertOutcomes(t, {}, [
       ['127.0.0.1', 'application_name=shop', 'plain'],
       ['127.0.0.1', 'sslmode=prefer', 'plain'],
+      ['127.0.0.1', 'sslmode=allow', 'plain'],
+      ['127.0.0.1', `sslmode=prefer&sslrootcert=${files.cert}`, 'plain'],
     ])
     await t.rejects(PostgresSession.open(`${server.url}?sslmode=no-verify`, 'test'))
   })
@@ -144,6 +148,22 @@ t.test('with a root certificate file, only verify-ca and prefer skip the host na
     ['127.0.0.1', 'sslmode=require&uselibpqcompat=true', 'encrypted'],
     ['127.0.0.1', `sslmode=disable&sslrootcert=${files.cert}`, 'plain'],
   ]),
+)
+
+t.test(
+  'prefer and allow check a root certificate file, and never go on without TLS if that fails',
+  { skip },
+  async t => {
+    for (const mode of ['prefer', 'allow']) {
+      await assertOutcomes(t, {}, [
+        ['127.0.0.1', `sslmode=${mode}&sslrootcert=${files.cert}`, 'encrypted'],
+        ['localhost', `sslmode=${mode}&sslrootcert=${files.otherCert}`, untrusted],
+        ['localhost', `sslmode=${mode}&sslrootcert=${files.empty}`, untrusted],
+        ['localhost', `sslmode=${mode}&sslrootcert=`, 'encrypted'],
+      ])
+    }
+    await assertOutcomes(t, { PGSSLMODE: 'prefer' }, [['localhost', `sslrootcert=${files.otherCert}`, untrusted]])
+  },
 )
 
 t.test('without a root certificate, verify-ca checks the host name', { skip }, t =>
