@@ -1,12 +1,13 @@
-/** A static check: fails if a page uses an API that one of its supported browsers lacks. */
+/** A static check: fails if a page or the client uses an API that one of its supported browsers lacks. */
 import { createApiChecker, listBundledFiles } from '../tools/build/browser-apis.js'
 import { adminBrowsers, publicBrowsers } from '../tools/build/browsers.js'
 
 const entryPoints = {
-  'storefront/main.tsx': publicBrowsers,
-  'classroom/main.tsx': publicBrowsers,
-  'api-docs/main.ts': publicBrowsers,
-  'admin/main.tsx': adminBrowsers,
+  'web/src/storefront/main.tsx': publicBrowsers,
+  'web/src/classroom/main.tsx': publicBrowsers,
+  'web/src/api-docs/main.ts': publicBrowsers,
+  'web/src/admin/main.tsx': adminBrowsers,
+  'client/src/public.ts': publicBrowsers,
 }
 
 /** These are in `packages/web/src/admin/polyfills.ts`. */
@@ -25,7 +26,7 @@ const optionalUses = {
 
 const pages = Object.entries(entryPoints).map(([entryPoint, browsers]) => ({
   browsers,
-  files: listBundledFiles(`packages/web/src/${entryPoint}`),
+  files: listBundledFiles(`packages/${entryPoint}`),
 }))
 const findNewerApis = createApiChecker(pages.flatMap(({ files }) => files))
 

@@ -36,4 +36,8 @@ t.test('the build rejects CSS that Safari would drop', async t => {
 t.test('the docs name the same versions', async t => {
   const page = readFileSync(join(import.meta.dirname, '../../docs/internals/reliability.md'), 'utf8')
   t.match(page, `Safari ${publicBrowsers.safari} or later, and the admin ${adminBrowsers.safari}`)
+
+  const { safari, chrome, firefox } = publicBrowsers
+  const guide = readFileSync(join(import.meta.dirname, '../../docs/developers/client.md'), 'utf8')
+  t.match(guide, `Safari ${safari}, Chrome ${chrome}, Firefox ${firefox}, or later`)
 })

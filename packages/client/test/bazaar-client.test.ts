@@ -1,4 +1,4 @@
-import { once } from 'node:events'
+import { getEventListeners, once } from 'node:events'
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { json } from 'node:stream/consumers'
@@ -278,4 +278,17 @@ t.test('each list keeps its filter and direction on the next page', async t => {
     t.strictSame(await Array.fromAsync(list(shop)), [held])
     t.equal(seen[1]?.url, url)
   }
+})
+
+t.test("an event stream leaves no listener on the caller's signal, and doesn't start if that has aborted", async t => {
+  const { shop, seen } = await startMockShop(t, (_, response) => {
+    response.writeHead(200, { 'content-type': 'text/event-stream' }).write('id: 1\nevent: product\ndata: {}\n\n')
+  })
+
+  t.strictSame(await Array.fromAsync(shop.streamProductEvents({ signal: AbortSignal.abort() })), [])
+  t.equal(seen.length, 0)
+
+  const { signal } = new AbortController()
+  for await (const _event of shop.streamProductEvents({ signal })) break
+  t.strictSame(getEventListeners(signal, 'abort'), [])
 })

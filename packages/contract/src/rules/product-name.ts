@@ -5,9 +5,12 @@ const invisiblePattern = /[\u00ad\u061c\u180e\u200b\u200e\u200f\u202a-\u202e\u20
 const nonJoiningScripts = '\\p{ASCII}\\p{Script=Latin}\\p{Script=Greek}\\p{Script=Cyrillic}\\p{Script=Han}'
 const joiners = '[\u200c\u200d]+'
 
-/** Matches joiners next to such a script or at either end of the text. Joiners within emoji are kept. */
+/**
+ * Matches joiners next to such a script or at either end of the text. Joiners within emoji are kept. The character
+ * before them is captured, because this file is part of the client, and Safari before 16.4 has no lookbehind.
+ */
 const redundantJoinerPattern = new RegExp(
-  `(?<![^${nonJoiningScripts}])${joiners}|${joiners}(?![^${nonJoiningScripts}])`,
+  `(^|[${nonJoiningScripts}])${joiners}|${joiners}(?![^${nonJoiningScripts}])`,
   'gu',
 )
 
@@ -25,7 +28,7 @@ export function normalizeProductName(text: string): string {
 
   const visible = text.replace(invisiblePattern, '').replace(/\p{Z}/gu, ' ').normalize('NFC')
   // Removing a joiner can put a combining accent next to its letter, so a second NFC pass has to merge the two.
-  return visible.replace(redundantJoinerPattern, '').normalize('NFC').trim()
+  return visible.replace(redundantJoinerPattern, '$1').normalize('NFC').trim()
 }
 
 /** Whether a normalized name is `.` or `..`. No product can have it, because URLs treat it as a relative path. */
