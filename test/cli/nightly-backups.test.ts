@@ -91,7 +91,7 @@ const otherDisk = '/dev/shm'
 const hasOtherDisk = existsSync(otherDisk) && statSync(otherDisk).dev !== statSync(shop.directory).dev
 
 t.test(
-  "the status says when a backup is on the data's own disk",
+  "the status says when a backup is on the data's own disk, and an unmounted disk is an alert",
   { skip: !hasOtherDisk && 'needs a second file system' },
   async t => {
     const ownShop = new TestShop(t, { environment: shop.environment })
@@ -110,6 +110,24 @@ t.test(
     symlinkSync(createTempDirectory({ parent: otherDisk }), mountPoint)
     await ownShop.request('POST', '/backups/run')
     t.hasStrict(await waitForBackup(), { isOnDataDisk: false, lastError: null })
+
+    const hiddenFiles = readdirSync(`${mountPoint}-old`)
+    renameSync(mountPoint, `${mountPoint}-disk`)
+    renameSync(`${mountPoint}-old`, mountPoint)
+    await buyOneUnit(ownShop.url)
+    const status = await waitFor('the cause', async () => {
+      const output = await ownShop.runOrThrow('status')
+      return /s behind: \S+ was on another disk/.test(output) && output
+    })
+    t.match(status, /backup-failed: .* accept this one with: rm \S+backup-disk\.json$/m)
+    t.strictSame(
+      listBackups(mountPoint),
+      hiddenFiles.filter(name => name.endsWith('.jsonl')),
+    )
+
+    renameSync(mountPoint, `${mountPoint}-old`)
+    renameSync(`${mountPoint}-disk`, mountPoint)
+    await waitFor('the alert to end', async () => /has every change/.test(await ownShop.runOrThrow('status')), 120_000)
   },
 )
 
@@ -119,8 +137,9 @@ t.test('a shop backs up by itself', { skip: s3SkipReason }, async t => {
 
   // While the proxy is stalled, a backup waits for the bucket for as long as a test needs.
   let isStalled = false
+  const stalledClients = []
   const proxy = createServer(client => {
-    if (isStalled) client.on('error', () => {}).resume()
+    if (isStalled) stalledClients.push(client.on('error', () => {}).resume())
     else pipeline(client, connect(Number(new URL(s3.endpoint).port), '127.0.0.1'), client, () => {})
   }).unref()
   await once(proxy.listen(0, '127.0.0.1'), 'listening')
@@ -173,7 +192,7 @@ t.test('a shop backs up by itself', { skip: s3SkipReason }, async t => {
   await t.test('after kill -9, no worker stays behind, and the backup is made again', async t => {
     isStalled = true
     await shop.request('POST', '/backups/run')
-    await waitFor('the backup to start', () => findWorkers().some(isFullBackup))
+    await waitFor('the backup and the changes to wait for the bucket', () => stalledClients.length >= 2)
     const workers = findWorkers()
 
     isStalled = false
@@ -189,6 +208,7 @@ t.test('a shop backs up by itself', { skip: s3SkipReason }, async t => {
     await shop.request('POST', '/backups/run')
     t.hasStrict(await waitUntilIdle(), [{ lastError: null }, { lastError: { cause: 'not-writable' } }])
     assertShape(t, await listAlerts(), [{ kind: 'backup-failed', message: /failed: .* create it, or mount its disk/ }])
+    t.notMatch(await shop.runOrThrow('status'), /disk\/backups has every change/)
 
     renameSync(join(shop.directory, 'unmounted'), join(shop.directory, 'disk'))
     await shop.request('POST', '/backups/run')

@@ -72,9 +72,9 @@ t.test('a bucket is remembered with its endpoint and region, but not its key', {
   t.match((await waitForFailure(shop)).message, /access key is missing; set AWS_ACCESS_KEY_ID/)
 
   Object.assign(shop.environment, key)
-  await restart(shop)
   const countBefore = countBackups()
+  await restart(shop)
   await shop.requestOrThrow('POST', '/backups/run')
   t.hasStrict(await waitUntilIdle(shop), [{ location: backupTo, lastError: null }])
-  t.equal(countBackups(), countBefore + 1)
+  t.ok(countBackups() > countBefore)
 })

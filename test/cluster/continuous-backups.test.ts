@@ -32,6 +32,7 @@ t.test("the changes go on after the leader's node dies", { skip: s3SkipReason },
   await leader.cutPower()
   await withQuorum(() => buyOneUnit(survivor.url, 'after'))
   await waitForStoredChanges(survivor, directory)
+  t.notMatch(await survivor.runOrThrow('status'), /^ {2}backup-/m)
 
   const newServer = new TestShop(t, { environment: options.environment })
   t.match(await newServer.runOrThrow('restore', url), /added the changes up to .*\nrestored 2 orders/)

@@ -28,5 +28,6 @@ export function saveBackupOption(dataDirectory: string, option: SavedBackupOptio
 
 export async function forgetBackupOption(dataDirectory: string): Promise<void> {
   await rm(localFilePath(dataDirectory, 'backupOption'), { force: true })
+  await rm(localFilePath(dataDirectory, 'backupDisk'), { force: true })
   await syncDirectory(dataDirectory)
 }

@@ -3,6 +3,7 @@
  * number, and the time in UTC. The sequence number decides which backup is newer, because the clock may be wrong.
  */
 import { randomBytes } from 'node:crypto'
+import type { BackupListEntry } from '@bazaar/contract'
 import type { BackupDestination, StoredFile } from './destination.ts'
 
 export interface StoredBackup extends StoredFile {
@@ -58,4 +59,8 @@ export async function listStoredBackups(destination: BackupDestination): Promise
 
 export function compareNewestFirst(a: StoredBackup, b: StoredBackup): number {
   return b.sequence - a.sequence || b.madeAt - a.madeAt
+}
+
+export function toListEntry({ name, madeAt, bytes }: StoredBackup): BackupListEntry {
+  return { name, madeAt: new Date(madeAt).toISOString(), size: bytes }
 }

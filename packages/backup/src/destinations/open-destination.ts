@@ -20,7 +20,7 @@ export async function openDestination(
 }
 
 /** Writes, reads, lists and deletes a small file, as a nightly backup will. Throws `DestinationError` if it can't. */
-export async function checkDestination(destination: BackupDestination): Promise<void> {
+export async function checkDestination(destination: BackupDestination, { mustDelete = true } = {}): Promise<void> {
   const name = `bazaar-test-${randomBytes(6).toString('hex')}.txt`
   const content = Buffer.from('Bazaar wrote this file to test its access. You can delete it.\n')
   await destination.put(name, Readable.from([content]))
@@ -37,7 +37,9 @@ export async function checkDestination(destination: BackupDestination): Promise<
     throw error
   }
 
-  await destination.delete(name)
+  await destination.delete(name).catch(error => {
+    if (mustDelete) throw error
+  })
 }
 
 async function hasContent(chunks: AsyncIterable<Buffer>, expected: Buffer): Promise<boolean> {

@@ -25,7 +25,7 @@ export function guardFreeSpace(directory: string, output: BackupOutput): BackupO
   }
 }
 
-async function assertSpaceLeft(directory: string, neededBytes: number): Promise<void> {
+export async function assertSpaceLeft(directory: string, neededBytes: number): Promise<void> {
   // If the directory is unusable, writing to it gives the better error.
   const disk = await statfs(directory).catch(() => null)
   if (disk === null) return

@@ -4,6 +4,7 @@ import { useEffect, useState } from 'preact/hooks'
 import { startPolling } from '../../../shared/api.ts'
 import { t } from '../../../shared/i18n.ts'
 import { useAction } from '../../../shared/ui/hooks.ts'
+import { describeAlert, getAlertKey } from '../../home/alert-wording.ts'
 import { alerts, refreshAlerts } from '../../state/alerts.ts'
 import { Button } from '../../ui/button.tsx'
 import { CopyableText } from '../../ui/copyable-text.tsx'
@@ -35,6 +36,7 @@ export function BackupsSection() {
   return (
     <>
       {isPaused && <Notice>{t('This shop is paused. Backups start once you confirm it.')}</Notice>}
+      <AlertNotices />
       <SummaryCard {...status} />
       {inAdmin && !isEditing && <DestinationCard destination={inAdmin} onEdit={() => setEditing(true)} />}
       {onServer && <DestinationCard destination={onServer} />}
@@ -42,6 +44,20 @@ export function BackupsSection() {
       <RecoveryCard location={destinations[0]?.location ?? 'FILE'} />
     </>
   )
+}
+
+/** Shows the alerts that a destination's card doesn't explain. */
+function AlertNotices() {
+  const listed = alerts.value.filter(({ kind, cause }) => kind === 'backup-conflict' || cause === 'option-lost')
+
+  return listed.map(alert => {
+    const { title, text } = describeAlert(alert, undefined)
+    return (
+      <Notice key={getAlertKey(alert)} title={title}>
+        {text}
+      </Notice>
+    )
+  })
 }
 
 function SummaryCard({ lastAt, destinations, isPaused }: BackupStatus) {

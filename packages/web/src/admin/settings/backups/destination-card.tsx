@@ -2,6 +2,7 @@ import type { BackupDestinationStatus, BackupFailure, BackupListEntry } from '@b
 import { useState } from 'preact/hooks'
 import { t } from '../../../shared/i18n.ts'
 import { useAction } from '../../../shared/ui/hooks.ts'
+import { alerts } from '../../state/alerts.ts'
 import { formatInteger, formatLongDate, formatTimeOfDay, toShopDate } from '../../state/format.ts'
 import { Button } from '../../ui/button.tsx'
 import { Dialog, DialogActions } from '../../ui/dialog.tsx'
@@ -23,13 +24,14 @@ interface DestinationCardProps {
 
 export function DestinationCard({ destination, onEdit }: DestinationCardProps) {
   const { location, bucket, lastError, nextAt, isRunning, isOnDataDisk, lagSeconds, lagCause, backups } = destination
+  const lagExplanation = lagCause !== null && lagCause !== lastError?.cause ? explainBackupFailure(lagCause) : undefined
 
   return (
     <>
       {lastError && <FailureNotice failure={lastError} />}
       {isBehind(destination) && (
         <Notice title={t('Recent changes aren’t backed up')}>
-          {explainBackupFailure(lagCause ?? 'other') ?? t('The shop keeps trying. If this lasts, start a backup.')}
+          {lagExplanation ?? t('The shop keeps trying. If this lasts, start a backup.')}
         </Notice>
       )}
       {isOnDataDisk && (
@@ -54,7 +56,9 @@ export function DestinationCard({ destination, onEdit }: DestinationCardProps) {
           {bucket && <Button variant="link" onClick={onEdit} label={t('Edit')} />}
           {bucket && <RemoveButton />}
         </ListRow>
-        {lagSeconds !== null && <ListRow title={t('Latest changes')} hint={describeLag(lagSeconds)} />}
+        {lagSeconds !== null && (
+          <ListRow title={t('Latest changes')} hint={describeLag(lagSeconds, hasAlert(destination))} />
+        )}
         {nextAt !== null && !isRunning && (
           <ListRow title={lastError ? t('Next attempt') : t('Next backup')} hint={formatDayAndTime(nextAt)} />
         )}
@@ -67,10 +71,14 @@ export function DestinationCard({ destination, onEdit }: DestinationCardProps) {
 export const formatDayAndTime = (timestamp: string): string =>
   `${formatLongDate(toShopDate(timestamp))}, ${formatTimeOfDay(timestamp)}`
 
-const isBehind = ({ lagSeconds }: BackupDestinationStatus): boolean => (lagSeconds ?? 0) > maxUsualLagSeconds
+const isBehind = ({ lagSeconds, lagCause }: BackupDestinationStatus): boolean =>
+  lagSeconds !== null && (lagCause !== null || lagSeconds > maxUsualLagSeconds)
 
-function describeLag(seconds: number): string {
-  if (seconds === 0) return t('All backed up')
+const hasAlert = ({ lastError, location }: BackupDestinationStatus): boolean =>
+  lastError !== null || alerts.value.some(({ kind, subject }) => kind === 'backup-conflict' && subject === location)
+
+function describeLag(seconds: number, needsAttention: boolean): string {
+  if (seconds === 0) return needsAttention ? t('Needs attention') : t('All backed up')
   if (seconds <= maxUsualLagSeconds) return t('{seconds} s behind', { seconds: formatInteger(seconds) })
   return t('{minutes} min behind', { minutes: formatInteger(Math.floor(seconds / 60)) })
 }
@@ -85,9 +93,9 @@ const FailureNotice = ({ failure: { cause, message, at } }: { failure: BackupFai
 )
 
 function StateBadge(destination: BackupDestinationStatus) {
-  const { isRunning, isOnDataDisk, lastError, lastSuccessAt } = destination
+  const { isRunning, isOnDataDisk, lastSuccessAt } = destination
   if (isRunning) return <Badge tone="todo">{t('Backing up…')}</Badge>
-  if (lastError !== null || isOnDataDisk || isBehind(destination)) {
+  if (hasAlert(destination) || isOnDataDisk || isBehind(destination)) {
     return <Badge tone="warn">{t('Needs attention')}</Badge>
   }
   return lastSuccessAt === null ? null : <Badge tone="open">{t('Verified')}</Badge>

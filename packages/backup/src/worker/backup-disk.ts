@@ -1,0 +1,70 @@
+/**
+ * Keeps backups out of the directory that an unmounted disk leaves behind. Each server remembers for itself which kind
+ * of disk the directory was on, because a replacement server may have only one.
+ */
+import { existsSync, statSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
+import { shellQuote } from '@bazaar/contract'
+import { localFilePath, readJsonFile, readMachineId, writeFileAtomic } from '@bazaar/data-directory'
+import { DestinationError } from '../destinations/destination.ts'
+
+/** The disk of the data directory, that of the operating system, or one that is neither. */
+type Disk = 'data' | 'system' | 'separate'
+
+interface SavedDisk {
+  readonly path: string
+  readonly disk: Disk
+  /** Differs once the data directory has been copied, or moved to another server. */
+  readonly server: string
+}
+
+/** Returns the disk that has `path`, or would get it. Device numbers can change with a reboot, so none is saved. */
+export function findDisk(path: string, dataDirectory: string): Disk {
+  const device = getDevice(path)
+  if (device === getDevice(dataDirectory)) return 'data'
+  return device === getDevice('/') ? 'system' : 'separate'
+}
+
+/** A directory that has the last backup was moved on purpose. Older backups may have been hidden under the mount. */
+export async function assertDiskIsMounted(path: string, dataDirectory: string, lastBackupName?: string): Promise<void> {
+  const disk = findDisk(path, dataDirectory)
+  if (disk === 'separate' || (lastBackupName !== undefined && existsSync(join(path, lastBackupName)))) return
+
+  const file = localFilePath(dataDirectory, 'backupDisk')
+  const fix = `mount its disk, or accept this one with: rm ${shellQuote(file)}`
+  const saved = await readJsonFile<SavedDisk | null>(file, null).catch(error => {
+    throw new DestinationError('other', `${error.message}, so ${path} may be on the wrong disk; ${fix}`)
+  })
+  if (saved?.path !== path || saved.server !== (await identifyServer(dataDirectory))) return
+  if (saved.disk === disk || saved.disk === 'data') return
+
+  const place = disk === 'data' ? "the shop's own" : 'the system disk'
+  const problem = `${path} was on another disk, and is now on ${place}, without the last backup`
+  throw new DestinationError('missing-bucket', `${problem}; ${fix}`)
+}
+
+/** Call this when the directory has the shop's last backup. It never fails, because a full data disk needs backups too. */
+export async function rememberDisk(path: string, dataDirectory: string): Promise<void> {
+  const file = localFilePath(dataDirectory, 'backupDisk')
+
+  try {
+    const current: SavedDisk = {
+      path,
+      disk: findDisk(path, dataDirectory),
+      server: await identifyServer(dataDirectory),
+    }
+    const saved = await readJsonFile(file, null).catch(() => null)
+    if (!isDeepStrictEqual(saved, current)) await writeFileAtomic(file, `${JSON.stringify(current)}\n`)
+  } catch {
+    // The next backup or change file tries again.
+  }
+}
+
+async function identifyServer(dataDirectory: string): Promise<string> {
+  return `${await readMachineId()} ${statSync(dataDirectory).ino}`
+}
+
+function getDevice(path: string): number {
+  return existsSync(path) ? statSync(path).dev : getDevice(dirname(path))
+}
