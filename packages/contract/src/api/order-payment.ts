@@ -8,8 +8,8 @@ const Amount = Type.Number({ minimum: 0 })
 const Time = Type.Number()
 const OptionalText = Type.Optional(Type.String())
 
-/** The most withdrawals that name part of one order. Every later entry of the order repeats them. */
-export const maxPartialWithdrawals = 10
+/** The most withdrawals from one order. Every later entry of the order repeats them. */
+export const maxWithdrawals = 10
 
 /** The items of a partial withdrawal are free text, so they are kept with the buyer, where they can be erased. */
 const Withdrawal = Type.Object(

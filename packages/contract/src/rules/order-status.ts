@@ -40,8 +40,8 @@ export function getHoldReason(order: StatusOrder): HoldReason | null {
   if (payment.dispute !== undefined) return 'disputed'
 
   // Once a partial withdrawal is refunded, or any withdrawal is resolved, the buyer expects what is left of the order.
-  const isWhollyWithdrawn = listWithdrawals(payment).some(({ isPartial }) => !isPartial)
-  if ((isWhollyWithdrawn && payment.withdrawalResolvedAt === undefined) || hasOpenWithdrawal(order)) return 'withdrawn'
+  const isWhollyWithdrawn = listUnresolvedWithdrawals(payment).some(({ isPartial }) => !isPartial)
+  if (isWhollyWithdrawn || hasOpenWithdrawal(order)) return 'withdrawn'
   if (isBeingFullyRefunded(order)) return 'refunding'
   return payment.mismatch === undefined ? null : 'mismatch'
 }
@@ -110,12 +110,18 @@ export function hasOpenWithdrawal(order: StatusOrder): boolean {
   return !(isRefundedSince && hasReturns && calculateRefundBalance(order).due === 0)
 }
 
-type WithdrawalFields = Pick<OrderPayment, 'withdrawnAt' | 'withdrawals'> | null | undefined
+type WithdrawalFields = Pick<OrderPayment, 'withdrawnAt' | 'withdrawals' | 'withdrawalResolvedAt'> | null | undefined
 
 /** Oldest first. */
 export function listWithdrawals(payment: WithdrawalFields): readonly Withdrawal[] {
   if (payment?.withdrawnAt === undefined) return []
   return payment.withdrawals ?? [{ at: payment.withdrawnAt, isPartial: false }]
+}
+
+/** Leaves out the withdrawals that staff have marked as resolved, and those that were settled before a later one. */
+export function listUnresolvedWithdrawals(payment: WithdrawalFields): readonly Withdrawal[] {
+  if (payment?.withdrawalResolvedAt !== undefined) return []
+  return listWithdrawals(payment).filter(({ isSettled }) => !isSettled)
 }
 
 /** Whether the buyer has withdrawn from some items, and keeps the others. */

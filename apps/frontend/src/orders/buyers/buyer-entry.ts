@@ -9,7 +9,7 @@ import {
   createTombstone,
   getSaleCountry,
   maxBuyerFieldLength,
-  maxPartialWithdrawals,
+  maxWithdrawals,
   type OrderTerms,
   takeCharacters,
   type WithdrawnItems,
@@ -145,17 +145,18 @@ export function setWithdrawalName(entry: BuyerEntry, name: string): BuyerEntry {
  * Even an erased buyer can withdraw, and the seller needs their words. A full list stays as it is. Its spare room is
  * for withdrawals that were saved here, but then failed to be logged.
  */
-export function addWithdrawnItems(entry: BuyerEntry, added: WithdrawnItems): BuyerEntry {
+export function addWithdrawnItems(entry: BuyerEntry, added: WithdrawnItems, resolvedTimes: readonly string[]): BuyerEntry {
   const { withdrawnItems = [] } = entry
-  const isFull = withdrawnItems.length >= 2 * maxPartialWithdrawals
-  if (isFull || findWithdrawnItems(entry, added) !== undefined) return entry
+  const isFull = withdrawnItems.length >= 2 * maxWithdrawals
+  if (isFull || findWithdrawnItems(entry, added, resolvedTimes) !== undefined) return entry
 
   return { ...entry, withdrawnItems: [...withdrawnItems, added] }
 }
 
-export function findWithdrawnItems(entry: BuyerEntry, { at, items }: WithdrawnItems): WithdrawnItems | undefined {
+/** Finds what a retry repeats. The words of a withdrawal at one of the `resolvedTimes` start a new one instead. */
+export function findWithdrawnItems(entry: BuyerEntry, { at, items }: WithdrawnItems, resolvedTimes: readonly string[]): WithdrawnItems | undefined {
   const isRecent = (saved: WithdrawnItems) => Math.abs(Date.parse(at) - Date.parse(saved.at)) < withdrawalRetryWindowMs
-  return entry.withdrawnItems?.find(saved => saved.items === items && isRecent(saved))
+  return entry.withdrawnItems?.find(saved => saved.items === items && isRecent(saved) && !resolvedTimes.includes(saved.at))
 }
 
 /** Changes nothing if the buyer has been erased, already has this text, or has no room for it. */

@@ -133,7 +133,7 @@ function describeWithdrawalError({ reason, details }: ApiRequestError): string {
     return t('This order wasn’t paid or was already canceled, so there is nothing to withdraw from.')
   }
   if (details.cause === 'withdrawal-limit') {
-    return t('This order has too many withdrawals. Please write to us, or withdraw from the whole order.')
+    return t('This order has too many withdrawals. Please write to us.')
   }
 
   return t('We couldn’t confirm your withdrawal. Please try again, or write to us.')

@@ -2,7 +2,6 @@ import {
   BazaarError,
   type BuyerOrder,
   type LoggedOrder,
-  listWithdrawals,
   rethrowUnexpected,
   type Withdrawal,
   type WithdrawalReceipt,
@@ -19,7 +18,7 @@ import type { ReadAllowance } from '../payments/read-allowance.ts'
 import type { StoreOrder } from '../payments/settlement-types.ts'
 import type { Settler } from '../payments/settler.ts'
 import type { PendingDebits } from './pending-debits.ts'
-import { addWithdrawal, findCoveringWithdrawal } from './withdrawals.ts'
+import { addWithdrawal, findCoveringWithdrawal, listResolvedTimes } from './withdrawals.ts'
 
 /** The shortest pause between two reads for one buyer whose session is open. */
 const minReadIntervalMs = 5000
@@ -91,7 +90,7 @@ export class BuyerOrders {
     }
   }
 
-  /** Records that a buyer withdraws from an order, or from part of it. A retry returns the first receipt. */
+  /** Records that a buyer withdraws from an order, or from part of it. Until that's resolved, a repeat changes nothing. */
   async withdraw(request: WithdrawalRequest): Promise<WithdrawalReceipt> {
     const { account, settler, buyers, checkoutImport } = this.#deps
     const order = await this.#findWithdrawable(request)
@@ -125,10 +124,11 @@ export class BuyerOrders {
    */
   async #prepareWithdrawal({ number, payment }: StoreOrder, items: string | null): Promise<Withdrawal> {
     const at = new Date(this.#deps.wallClock()).toISOString()
-    if (items === null) return { at, isPartial: false }
+    const withdrawal = { at, isPartial: items !== null }
+    if (items === null || findCoveringWithdrawal(payment, withdrawal) !== undefined) return withdrawal
 
-    const covering = listWithdrawals(payment).find(({ isPartial }) => !isPartial)
-    return covering ?? { at: await this.#deps.buyers.saveWithdrawnItems(number, { at, items }), isPartial: true }
+    const savedAt = await this.#deps.buyers.saveWithdrawnItems(number, { at, items }, listResolvedTimes(payment))
+    return { at: savedAt, isPartial: true }
   }
 
   /** Without the right email address, the response is the same whether the order is paid, unpaid or missing. */

@@ -2,8 +2,9 @@ import {
   BazaarError,
   type BuyerWithdrawal,
   hasOpenWithdrawal,
+  listUnresolvedWithdrawals,
   listWithdrawals,
-  maxPartialWithdrawals,
+  maxWithdrawals,
   type OrderPayment,
   type Withdrawal,
   type WithdrawnItems,
@@ -15,7 +16,7 @@ export function addWithdrawal(order: StoreOrder, added: Withdrawal): OrderPaymen
   const { payment } = order
   const earlier = listWithdrawals(payment)
   if (findCoveringWithdrawal(payment, added) !== undefined) return null
-  if (added.isPartial) assertRoomForPartialWithdrawal(payment)
+  assertRoomForWithdrawal(payment)
 
   // A first withdrawal from the whole order is saved as only `withdrawnAt`, without the list `withdrawals`.
   if (earlier.length === 0 && !added.isPartial) return { ...payment, withdrawnAt: added.at }
@@ -30,9 +31,18 @@ export function addWithdrawal(order: StoreOrder, added: Withdrawal): OrderPaymen
   }
 }
 
-/** Finds the same withdrawal, or one from the whole order, which leaves nothing to withdraw from. */
+/**
+ * Finds the same withdrawal, or one from the whole order, which leaves nothing to withdraw from. A resolved withdrawal
+ * covers nothing, because the seller may have shipped the order since.
+ */
 export function findCoveringWithdrawal(payment: OrderPayment, { at, isPartial }: Withdrawal): Withdrawal | undefined {
-  return listWithdrawals(payment).find(other => !other.isPartial || (isPartial && other.at === at))
+  return listUnresolvedWithdrawals(payment).find(other => !other.isPartial || (isPartial && other.at === at))
+}
+
+/** The times of the withdrawals that the seller is done with. */
+export function listResolvedTimes(payment: OrderPayment): string[] {
+  const unresolved = new Set(listUnresolvedWithdrawals(payment).map(({ at }) => at))
+  return listWithdrawals(payment).flatMap(({ at }) => (unresolved.has(at) ? [] : at))
 }
 
 /** Adds the buyer's own words, which the order log must not hold, to an order's withdrawals. */
@@ -40,15 +50,17 @@ export function describeWithdrawals(
   payment: OrderPayment,
   withdrawnItems: readonly WithdrawnItems[] = [],
 ): BuyerWithdrawal[] {
+  const resolvedTimes = listResolvedTimes(payment)
+
   return listWithdrawals(payment).map(({ at, isPartial }) => {
     const items = isPartial ? withdrawnItems.find(named => named.at === at)?.items : undefined
-    return { at, isPartial, items: items ?? null }
+    return { at, isPartial, items: items ?? null, ...(resolvedTimes.includes(at) && { isResolved: true }) }
   })
 }
 
-function assertRoomForPartialWithdrawal(payment: OrderPayment): void {
-  if (listWithdrawals(payment).length < maxPartialWithdrawals) return
+function assertRoomForWithdrawal(payment: OrderPayment): void {
+  if (listWithdrawals(payment).length < maxWithdrawals) return
 
-  const message = `this order already has ${maxPartialWithdrawals} withdrawals; write to the seller, or withdraw from all of it`
+  const message = `this order already has ${maxWithdrawals} withdrawals; write to the seller`
   throw new BazaarError('INVALID', message, { cause: 'withdrawal-limit' })
 }

@@ -202,7 +202,7 @@ export async function buyerOrderRoutes(app: PublicApp, deps: BuyerOrderDeps): Pr
         tags: ['checkout'],
         summary: "Record a customer's withdrawal from an order",
         description:
-          'Retrying is safe: the same `items` within an hour return the first receipt. Each client can send one request per second.',
+          'Retrying is safe: until the seller resolves the withdrawal, the same `items` within an hour return the first receipt. Each client can send one request per second.',
         querystring: AnyQuery,
         body: WithdrawalRequest,
         requestExamples: { 'the whole order': { number: 13, email: 'customer@example.com' } },

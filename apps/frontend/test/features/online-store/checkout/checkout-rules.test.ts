@@ -3,7 +3,7 @@ import t from 'tap'
 import { assertShape } from '../../../../../../test/support/assert-shape.ts'
 import { findCartItems } from '../../../../src/features/online-store/checkout/cart-items.ts'
 import { chooseShipping } from '../../../../src/features/online-store/checkout/shipping-choice.ts'
-import { addWithdrawal } from '../../../../src/features/online-store/checkout/withdrawals.ts'
+import { addWithdrawal, describeWithdrawals } from '../../../../src/features/online-store/checkout/withdrawals.ts'
 import { getOrderAlerts } from '../../../../src/features/online-store/payments/order-alerts.ts'
 import type { StoreOrder } from '../../../../src/features/online-store/payments/settlement-types.ts'
 import { addWithdrawnItems, eraseBuyer } from '../../../../src/orders/buyers/buyer-entry.ts'
@@ -115,34 +115,55 @@ t.test('a second withdrawal keeps the open deadline, or reopens the order with i
   ])
 })
 
-t.test('a retry adds nothing, and the limit never blocks withdrawing from the whole order', async t => {
+t.test('a retry adds nothing, and the limit covers partial and whole withdrawals', async t => {
   t.equal(addWithdrawal(withdraw(paidOrder, 1, true), { at: onDay(1), isPartial: true }), null)
   t.equal(addWithdrawal(withdraw(paidOrder, 1, false), { at: onDay(2), isPartial: true }), null)
 
   let order = paidOrder
   for (let day = 1; day <= 10; day++) order = withdraw(order, day, true)
   t.throws(() => withdraw(order, 11, true), { details: { cause: 'withdrawal-limit' } })
-  t.equal(withdraw(order, 11, false).payment.withdrawals?.length, 11)
+  t.throws(() => withdraw(order, 11, false), { details: { cause: 'withdrawal-limit' } })
+})
+
+t.test('a resolved withdrawal from the whole order covers no later one, and holds nothing', async t => {
+  const first = withdraw(paidOrder, 1, false)
+  const resolved = { ...first, payment: { ...first.payment, withdrawalResolvedAt: onDay(2) } }
+
+  const again = withdraw(resolved, 5, false)
+  assertShape(t, getOrderAlerts(again, 0), [{ amount: 30, deadline: onDay(19) }])
+  t.equal(addWithdrawal(again, { at: onDay(6), isPartial: false }), null)
+  t.strictSame(describeWithdrawals(again.payment), [
+    { at: onDay(1), isPartial: false, items: null, isResolved: true },
+    { at: onDay(5), isPartial: false, items: null },
+  ])
+
+  const partial = withdraw(withdraw(resolved, 5, true), 6, true)
+  t.equal(partial.payment.withdrawals?.length, 3)
+  const lines = [{ name: 'LP', quantity: 3, price: 10, returned: 1 }]
+  t.equal(getHoldReason({ ...partial, refunded: 10, paid: 1, lines }), null)
 })
 
 t.test('the same words are a retry only for a while, and are erased with the buyer', async t => {
-  const entry = addWithdrawnItems({}, { at: onDay(1), items: 'One LP' })
-  t.equal(addWithdrawnItems(entry, { at: '2027-03-01T00:05:00.000Z', items: 'One LP' }), entry)
-  t.equal(addWithdrawnItems(entry, { at: onDay(2), items: 'One LP' }).withdrawnItems?.length, 2)
+  const entry = addWithdrawnItems({}, { at: onDay(1), items: 'One LP' }, [])
+  const repeat = { at: '2027-03-01T00:05:00.000Z', items: 'One LP' }
+  t.equal(addWithdrawnItems(entry, repeat, []), entry)
+  t.equal(addWithdrawnItems(entry, repeat, [onDay(1)]).withdrawnItems?.length, 2, 'once the first is resolved')
+  t.equal(addWithdrawnItems(entry, { at: onDay(2), items: 'One LP' }, []).withdrawnItems?.length, 2)
 
   const erased = eraseBuyer(entry, { at: onDay(3), by: null })
   t.equal(erased.withdrawnItems, undefined)
   t.equal(eraseBuyer(erased, { at: onDay(4), by: null }), erased)
 
   const later = { at: onDay(4), items: 'Another' }
-  const withdrawnAgain = addWithdrawnItems(erased, later)
+  const withdrawnAgain = addWithdrawnItems(erased, later, [])
   t.strictSame(withdrawnAgain, { ...erased, withdrawnItems: [later] }, 'the seller gets the words of an erased buyer')
   t.equal(eraseBuyer(withdrawnAgain, { at: onDay(5), by: null }).withdrawnItems, undefined)
 })
 
 t.test('an order keeps the words of its first 20 withdrawals', async t => {
   const withdrawals = Array.from({ length: 21 }, (_, index) => ({ at: onDay(1), items: `LP ${index}` }))
-  t.strictSame(withdrawals.reduce(addWithdrawnItems, {}), { withdrawnItems: withdrawals.slice(0, 20) })
+  const entry = withdrawals.reduce((entry, added) => addWithdrawnItems(entry, added, []), {})
+  t.strictSame(entry, { withdrawnItems: withdrawals.slice(0, 20) })
 })
 
 t.test('a cart hides drafts, shows the lower limit, and offers the next size for a sold-out one', async t => {
