@@ -71,7 +71,7 @@ export async function beginCheckout(): Promise<void> {
   try {
     const body = describeCart()
 
-    // The shop accepts a new checkout next to one whose bank debit has just begun, which would order its items twice.
+    // The earlier checkout may have been paid or have ended since the last poll, which changes what is left to order.
     if (cart.value.page !== undefined) {
       await checkPreviousCheckout(false)
       if (cart.value.page === undefined) await reloadCart()

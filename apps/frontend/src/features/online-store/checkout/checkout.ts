@@ -224,7 +224,7 @@ export class Checkout {
     const order = sessionId === undefined ? null : await orders.findByStripeId(sessionId)
     if (order === null || order.payment.sessionId !== sessionId) return null
     if (order.payment.isVoid || order.payment.isTest !== requireStripe(account).isTest) return null
-    if (wasPaid(order)) throw createEndedError(order)
+    assertNotOrdered(order)
 
     return order.state === 'held' && order.payment.status === 'open' ? order : null
   }
@@ -248,10 +248,10 @@ export class Checkout {
     }
   }
 
-  /** Returns null if the earlier order has to stay: its bank debit is pending, or Stripe doesn't have its session. */
+  /** Returns null if the earlier order has to stay, because Stripe doesn't have its session. */
   async #closePrevious(previous: StoreOrder): Promise<StoreOrder | null> {
     const { isClosed, order } = await this.#deps.settler.closeSession(previous)
-    if (wasPaid(order)) throw createEndedError(order)
+    assertNotOrdered(order)
     return isClosed ? order : null
   }
 
@@ -372,15 +372,25 @@ function toSessionRequest(
   }
 }
 
+/** A pending bank debit counts as paid here, because replacing its cart would order the items twice. */
+function assertNotOrdered(order: StoreOrder): void {
+  const isDebitPending = order.payment.status === 'processing' && order.state !== 'cancelled'
+  if (wasPaid(order) || isDebitPending) throw createAlreadyPaidError(order)
+}
+
 /** The error for a request whose order can no longer be paid. */
 function createEndedError(order: LoggedOrder, session: CheckoutSession | null = null): BazaarError {
   const { number, state } = order
   if (wasPaid(order) || session?.status === 'paid' || session?.status === 'processing') {
-    return new BazaarError('ALREADY_PAID', `order ${number} is already paid`)
+    return createAlreadyPaidError(order)
   }
 
   const message = `the time to pay for order ${number} is over; order again with a new Idempotency-Key`
   return new BazaarError('WRONG_STATE', message, { state: state === 'held' ? 'expired' : state })
+}
+
+function createAlreadyPaidError({ number }: LoggedOrder): BazaarError {
+  return new BazaarError('ALREADY_PAID', `order ${number} is already paid`)
 }
 
 function createPaymentDownError(): BazaarError {

@@ -269,11 +269,12 @@ t.test("a customer's page closes an overdue checkout only on the leader's server
 })
 
 t.test("an earlier order is left alone unless it's another cart with an open session", async t => {
-  const payments = [{ sessionId: 'cs_other' }, { status: 'processing' }, { isVoid: true }, { isTest: false }]
+  const payments = [{ sessionId: 'cs_other' }, { isVoid: true }, { isTest: false }]
   const cases = [
     ...payments.map(payment => ({ payment })),
     { previous: { key: storeKeyPrefix + key } },
     { previous: { state: 'expired' } },
+    { previous: { state: 'cancelled' }, payment: { status: 'processing' } },
     { deps: { settler: { closeSession: async (order: object) => ({ isClosed: false, order }) } } },
   ]
   for (const overrides of cases) {
@@ -284,10 +285,23 @@ t.test("an earlier order is left alone unless it's another cart with an open ses
 })
 
 t.test("a cart that is paid while it's being replaced isn't ordered twice", async t => {
-  const closeSession = async () => ({ isClosed: false, order: { state: 'placed' } })
-  const { begin, steps } = setUpCheckout({ deps: { settler: { closeSession } } })
-  await t.rejects(begin({ instead: 'cs_1' }), { reason: 'ALREADY_PAID' })
-  t.strictSame(steps, ['release'])
+  const paid = { state: 'placed', payment: { status: 'paid' } }
+  const debited = { state: 'held', paid: 0, payment: { status: 'processing' } }
+
+  for (const order of [paid, debited]) {
+    const closeSession = async () => ({ isClosed: false, order })
+    const { begin, steps } = setUpCheckout({ deps: { settler: { closeSession } } })
+    await t.rejects(begin({ instead: 'cs_1' }), { reason: 'ALREADY_PAID' })
+    t.strictSame(steps, ['release'])
+  }
+})
+
+t.test("a cart whose bank debit is pending isn't replaced, even after its reservation has expired", async t => {
+  for (const state of ['held', 'expired']) {
+    const { begin, steps } = setUpCheckout({ previous: { state }, payment: { status: 'processing' } })
+    await t.rejects(begin({ instead: 'cs_1' }), { reason: 'ALREADY_PAID' })
+    t.strictSame(steps, [])
+  }
 })
 
 t.test('releasing a cart cancels it, except in a paused shop', async t => {
