@@ -2,7 +2,7 @@ import type { Socket } from 'node:net'
 import { frontendSettings } from '@bazaar/contract'
 import t from 'tap'
 import { createHostValidator } from '../../src/http/browser-security.ts'
-import { type ProxiedRequest, ProxyWatch, proxyObservationLifetimeMs } from '../../src/http/proxy-watch.ts'
+import { type ProxiedRequest, findLocalProxyClient, ProxyWatch, proxyObservationLifetimeMs } from '../../src/http/proxy-watch.ts'
 import { PublicUrl } from '../../src/http/public-url.ts'
 
 const origin = 'https://shop.example'
@@ -127,4 +127,30 @@ t.test('a shared IP address raises an alert only if a limit applies to it', asyn
   t.strictSame(listCauses(), [])
   watch.observeRateLimited(makeRequest())
   t.strictSame(listCauses(), ['shared-address'])
+})
+
+t.test('only the last, public address that an untrusted proxy on this server forwards names the client', async t => {
+  for (const [header, details, client] of [
+    ['203.0.113.1', {}, '203.0.113.1'],
+    ['198.51.100.9, 203.0.113.1', { peer: '::ffff:127.0.0.1' }, '203.0.113.1'],
+    ['2001:db8::7', { peer: '::1' }, '2001:db8::7'],
+    ['203.0.113.1, 10.0.0.2', {}, null],
+    ['203.0.113.1, unknown', {}, null],
+    ['', {}, null],
+    ['203.0.113.1', { peer: '10.0.0.2' }, null],
+    ['192.168.1.5, 203.0.113.1', { ip: '192.168.1.5' }, null],
+  ] as const) {
+    t.equal(findLocalProxyClient(makeRequest({ ...details, headers: { 'x-forwarded-for': header } })), client, header)
+  }
+})
+
+t.test('the alert for a refused cart outlasts admin visits, until the proxy is trusted', async t => {
+  const { watch, listCauses } = createWatch({ url: origin })
+  const forwarded = { host: 'shop.example', httpVersion: '1.1', headers: { 'x-forwarded-for': '203.0.113.1' } }
+
+  watch.observeLimitedCart()
+  watch.observeAdmin(makeRequest(forwarded))
+  t.strictSame(listCauses(), ['shared-address'])
+  watch.observeAdmin(makeRequest({ ...forwarded, ip: '203.0.113.1' }))
+  t.strictSame(listCauses(), [])
 })

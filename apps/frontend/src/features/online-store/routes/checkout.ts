@@ -25,6 +25,7 @@ import type { FastifyRequest } from 'fastify'
 import Type from 'typebox'
 import { KeyHeaders, withRetryKey } from '../../../http/idempotency-key.ts'
 import { listAcceptedLanguages } from '../../../http/negotiation.ts'
+import { findLocalProxyClient } from '../../../http/proxy-watch.ts'
 import type { PublicApp } from '../../../http/public-app.ts'
 import { getClientKey, isPrivateClient, parseClientAddress, RateLimiter } from '../../../http/rate-limit.ts'
 import { publicRoute, readErrors, writeErrors } from '../../../http/route-options.ts'
@@ -110,7 +111,9 @@ function registerBeginRoute(app: PublicApp, deps: CheckoutRouteDeps): void {
     async (request, reply) => {
       const { cancelUrl } = request.body
       const home = requireReturnUrl(request, 'home', deps)
-      const servesManyBuyers = isPrivateClient(request.ip) || deps.access.hasPermission('orders', request)
+      const proxyClient = findLocalProxyClient(request)
+      const address = proxyClient ?? request.ip
+      const servesManyBuyers = isPrivateClient(address) || deps.access.hasPermission('orders', request)
 
       const cart = {
         ...request.body,
@@ -118,10 +121,17 @@ function registerBeginRoute(app: PublicApp, deps: CheckoutRouteDeps): void {
         cancelUrl: cancelUrl === undefined ? home : requireReturnUrl(request, 'cancelUrl', deps),
         imageBaseUrl: deps.publicUrl.getImageBaseUrl(request, home),
         clientAddress: parseClientAddress(request.ip)?.toString() ?? '',
-        network: servesManyBuyers ? '' : getClientKey(request.ip),
+        network: servesManyBuyers ? '' : getClientKey(address),
         language: chooseLanguage(request.body.language ?? listAcceptedLanguages(request)),
       }
-      return { data: await withRetryKey(request, reply, key => checkout.begin({ ...cart, key })) }
+
+      try {
+        return { data: await withRetryKey(request, reply, key => checkout.begin({ ...cart, key })) }
+      } catch (error) {
+        const isLimited = error instanceof BazaarError && error.reason === 'TOO_MANY_REQUESTS'
+        if (isLimited && proxyClient !== null) deps.proxyWatch.observeLimitedCart()
+        throw error
+      }
     },
   )
 }
