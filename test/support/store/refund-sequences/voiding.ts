@@ -1,7 +1,7 @@
 /** Going live voids test orders and practice sales, whatever has happened to them. That ends a sequence. */
 import { createVoidUpdate } from '../../../../apps/frontend/src/features/online-store/payments/settlement.ts'
 import { isRegisterOrder } from '../../../../packages/web/src/admin/orders/model/order-helpers.ts'
-import { voidPracticeSales } from '../../../../packages/web/src/admin/settings/payments/void-practice-sales.ts'
+import { voidPracticeSales } from '../../../../packages/web/src/admin/sales/void-practice-sales.ts'
 import { checkVoidOrder } from './checks.ts'
 import type { Step } from './step.ts'
 

@@ -20,6 +20,7 @@ import { SalesByProduct } from './sales-by-product.tsx'
 import { SalesChart } from './sales-chart.tsx'
 import { getNetSales, sumPayments } from './sales-report.ts'
 import { useSalesReport } from './use-sales-report.ts'
+import { VoidSamplesButton } from './void-samples.tsx'
 
 export function SalesView() {
   const period = parsePeriod(route.value.itemId)
@@ -55,6 +56,7 @@ export function SalesView() {
           disabled={!canExport}
           onClick={async () => setExportError(await catchApiError(exportProducts))}
         />
+        <VoidSamplesButton report={report} />
       </PageHeader>
       <div class="stack">
         <PeriodPicker period={period} onEditedChange={setPeriodEdited} />

@@ -1,7 +1,7 @@
 import type { Product } from '@bazaar/contract'
 import { looksLikeSample } from '@bazaar/contract/rules/samples'
 import { computed } from '@preact/signals'
-import { areProductsLoaded, products } from './product-state.ts'
+import { archivedProducts, areProductsLoaded, products } from './product-state.ts'
 import { canPlaceOrders, shopInfo, userCan } from './shop-info.ts'
 
 /** The shop names its samples only when the page loads, and one of them may have been edited since. */
@@ -21,6 +21,18 @@ export function canOrderProduct(name: string): boolean {
 export const hasOnlySampleProducts = computed(
   () => areProductsLoaded.value && remainingSampleProducts.value.length === products.value.size,
 )
+
+/** True until the shop's first own product. Like the shop, this counts one that has been archived since. */
+export const isTrial = computed(
+  () =>
+    hasOnlySampleProducts.value &&
+    shopInfo.value?.hasOwnProducts === false &&
+    [...archivedProducts.value.values()].every(looksLikeSample),
+)
+
+/** The part of a request that records how an order was paid. A trial sale gets none, so that it becomes void later. */
+export const recordPayment = (payment: string): { data?: { payment: string } } =>
+  isTrial.peek() ? {} : { data: { payment } }
 
 /** True while the shop is only a demonstration: it sells the sample products, and has no online store. */
 export const isSampleShop = computed(

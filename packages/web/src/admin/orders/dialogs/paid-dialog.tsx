@@ -1,5 +1,6 @@
 import { t } from '../../../shared/i18n.ts'
 import { formatCurrency } from '../../state/format.ts'
+import { recordPayment } from '../../state/sample-products.ts'
 import { Button } from '../../ui/button.tsx'
 import { type DialogState, OrderDialog } from '../components/order-dialog.tsx'
 import { paymentMethodLabels } from '../model/order-helpers.ts'
@@ -10,7 +11,7 @@ export function PaidDialog({ state }: { state: DialogState }) {
   const { order, isBusy, submit } = state
   const isDisabled = isBusy || !['held', 'expired'].includes(order.state)
   const markAsPaid = (payment: string) =>
-    submit(() => updateOrderIfUnchanged(order, { state: 'placed', data: { payment } }))
+    submit(() => updateOrderIfUnchanged(order, { state: 'placed', ...recordPayment(payment) }))
 
   return (
     <OrderDialog state={state} title={t('How did the customer pay {total}?', { total: formatCurrency(order.total) })}>

@@ -1,10 +1,10 @@
 import type { OrderDetails } from '@bazaar/contract'
 import { voidPracticeSaleData } from '@bazaar/contract/rules/void-orders'
-import { requestConcurrently } from '../../../shared/api.ts'
-import { planCancellation } from '../../orders/model/cancel-order.ts'
-import { cacheOrders, loadOrder } from '../../orders/model/order-cache.ts'
-import { sendOrderUpdate, updateOrderIfUnchanged } from '../../orders/model/order-updates.ts'
-import { showToast } from '../../ui/toast-state.ts'
+import { requestConcurrently } from '../../shared/api.ts'
+import { planCancellation } from '../orders/model/cancel-order.ts'
+import { cacheOrders, loadOrder } from '../orders/model/order-cache.ts'
+import { sendOrderUpdate, updateOrderIfUnchanged } from '../orders/model/order-updates.ts'
+import { showToast } from '../ui/toast-state.ts'
 
 /**
  * Marks each sale as practice, and cancels and refunds it, which takes it out of the reports. It's safe to repeat

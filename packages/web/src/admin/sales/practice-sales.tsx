@@ -2,14 +2,14 @@
 import type { OrderDetails } from '@bazaar/contract'
 import { mayBeSample } from '@bazaar/contract/rules/samples'
 import { getVoidReason } from '@bazaar/contract/rules/void-orders'
-import { apiGet } from '../../../shared/api.ts'
-import { t } from '../../../shared/i18n.ts'
-import { useAsyncData } from '../../../shared/ui/hooks.ts'
-import { getLineTitle, isRegisterOrder, paymentMethodLabels } from '../../orders/model/order-helpers.ts'
-import { hasBeenCharged } from '../../orders/model/refund-plan.ts'
-import { formatCurrency, formatDateTime } from '../../state/format.ts'
-import { Checkbox } from '../../ui/form.tsx'
-import { Notice } from '../../ui/layout.tsx'
+import { apiGet } from '../../shared/api.ts'
+import { t } from '../../shared/i18n.ts'
+import { useAsyncData } from '../../shared/ui/hooks.ts'
+import { getLineTitle, isRegisterOrder, paymentMethodLabels } from '../orders/model/order-helpers.ts'
+import { hasBeenCharged } from '../orders/model/refund-plan.ts'
+import { formatCurrency, formatDateTime } from '../state/format.ts'
+import { Checkbox } from '../ui/form.tsx'
+import { Notice } from '../ui/layout.tsx'
 
 /** How many of the newest orders are searched for Register sales. */
 const maxSearchedOrders = 200
@@ -21,7 +21,7 @@ const maxSearchedPages = 20
 async function fetchPracticeSales(since: string | undefined): Promise<OrderDetails[]> {
   const found = await Promise.all([
     since === undefined ? [] : fetchOrdersSince(since),
-    ...[...paymentMethodLabels.keys()].map(fetchSampleSales),
+    ...[...paymentMethodLabels.keys(), 'other'].map(fetchSampleSales),
   ])
 
   const sales = found.flat().filter(order => isRegisterOrder(order) && hasBeenCharged(order) && !getVoidReason(order))
@@ -52,12 +52,14 @@ interface PracticeSalesProps {
   since: string | undefined
   selected: readonly number[]
   onChange: (numbers: readonly number[]) => void
+  /** Shown if there are no such sales. */
+  emptyText?: string
 }
 
-export function PracticeSales({ since, selected, onChange }: PracticeSalesProps) {
+export function PracticeSales({ since, selected, onChange, emptyText }: PracticeSalesProps) {
   const { data: sales, error } = useAsyncData(() => fetchPracticeSales(since), [since])
   if (error !== null) return <Notice isAlert title={t('Couldn’t check for practice sales in the Register')} />
-  if (!sales?.length) return null
+  if (!sales?.length) return emptyText === undefined ? null : <p>{sales === null ? t('Loading…') : emptyText}</p>
 
   const toggle = (number: number) =>
     onChange(selected.includes(number) ? selected.filter(other => other !== number) : [...selected, number])
