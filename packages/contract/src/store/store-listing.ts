@@ -23,6 +23,11 @@ export const ListingStock = Type.Object(
 
 export type ListingStock = Static<typeof ListingStock>
 
+const PolledListing = Type.Object(
+  { ...ListingStock.properties, opens: optional(Type.String(), "The listing's launch time, if it has one.") },
+  { examples: [{ available: 78, inCarts: 2, price: 25, maxPrice: 25 }] },
+)
+
 export type SkuStock = [available: number, inCarts: number, price: number]
 
 const SkuStockOrNull = Type.Unsafe<SkuStock | null>(
@@ -36,8 +41,9 @@ const SkuStockOrNull = Type.Unsafe<SkuStock | null>(
 export const StockPoll = Type.Object(
   {
     state: StoreResponse.properties.state,
+    opens: optional(Type.String(), "The store's launch time, while `state` is `soon`."),
     listings: member(
-      Type.Array(Type.Union([ListingStock, Type.Null()])),
+      Type.Array(Type.Union([PolledListing, Type.Null()])),
       "The totals for each `listing` in the query, or null if it isn't for sale.",
     ),
     products: member(

@@ -144,6 +144,12 @@ async function sendCheckout(request: SentCheckout): Promise<CheckoutResponse | A
 
   const result = await postUntilAnswered(request, wasSentBefore)
 
+  // A checkout that fails at Stripe has held its items for a while. If a poll saw that, the stock is loaded while the
+  // request still marks those units as the customer's own. Otherwise, they'd look like another customer's.
+  const hasFailedAtStripe = result instanceof ApiRequestError && result.reason === 'PAYMENT_DOWN'
+  const showsReserved = request.body.lines.some(({ name }) => cartItems.value.get(name)?.inCarts)
+  if (hasFailedAtStripe && showsReserved) await catchApiError(() => loadCartItems())
+
   // Another tab got the response first, and may have moved on to another checkout.
   if (!isStored()) return result
 

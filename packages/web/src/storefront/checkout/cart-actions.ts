@@ -1,4 +1,5 @@
 import { catchApiError } from '../../shared/api.ts'
+import { reloadStorefrontInfo } from '../state/live-data.ts'
 import { storeState } from '../state/store-info.ts'
 import { addLinkProblem } from './add-link.ts'
 import { cartMessage, checkoutStatus } from './begin-checkout.ts'
@@ -17,11 +18,18 @@ export function changeQuantities(changes: UnitsByName): void {
 
 export async function swapVariant(name: string, otherName: string): Promise<void> {
   await catchApiError(() => loadCartItems([otherName]))
-  changeQuantities({ [name]: 0, [otherName]: countUnits(cart.value.units, otherName) + 1 })
+
+  const { units } = cart.value
+  changeQuantities({ [name]: 0, [otherName]: countUnits(units, otherName) + countUnits(units, name) })
 }
 
 export function reduceToAvailable(): void {
   changeQuantities(Object.fromEntries(reducedLines.value.map(({ name, quantity }) => [name, quantity])))
+}
+
+/** A checkout finds out about changed settings, but a customer whom the old ones keep from ordering can't start one. */
+export async function reloadBlockingSettings(): Promise<void> {
+  if (isUndeliverable.value || isCountryUnserved.value || storeState.value === 'soon') await reloadStorefrontInfo()
 }
 
 export function canOrder(): boolean {

@@ -67,7 +67,7 @@ export function pollWhileVisible(poll: () => Promise<unknown>): () => void {
 /** Polls the stock with its ETag, and calls `onChange` with each new response. Returns a function that stops it. */
 export function watchStock(query: URLSearchParams, onChange: (poll: StockPoll) => void): () => void {
   let etag: string | null = null
-  let reportedState: string = storefrontInfo.value.state
+  let reported: Pick<StockPoll, 'state' | 'opens'> = { state: storefrontInfo.value.state }
 
   return pollWhileVisible(async () => {
     const headers: Record<string, string> = etag === null ? {} : { 'if-none-match': etag }
@@ -86,10 +86,11 @@ export function watchStock(query: URLSearchParams, onChange: (poll: StockPoll) =
       : null
     if (body !== null) {
       etag = response.headers.get('etag')
-      reportedState = body.data.state
+      reported = body.data
       onChange(body.data)
     }
 
-    if (reportedState !== storeState.value) await reloadStorefrontInfo()
+    const isLaunchMoved = reported.opens !== undefined && reported.opens !== storefrontInfo.value.opens
+    if (reported.state !== storeState.value || isLaunchMoved) await reloadStorefrontInfo()
   })
 }

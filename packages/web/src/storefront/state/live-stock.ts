@@ -2,7 +2,7 @@ import type { ProductContent, ProductPageVariant, ProductTile, StockLevel, Stock
 import { createContext } from 'preact'
 import { useContext, useEffect, useState } from 'preact/hooks'
 import type { watchStock as WatchStock } from './live-data.ts'
-import { ownListingUnits, ownReservedUnits } from './store-info.ts'
+import { isUpcoming, ownListingUnits, ownReservedUnits } from './store-info.ts'
 
 /** The browser provides this. Polling needs the browser's globals, so it's kept out of the server bundle. */
 export const StockWatcher = createContext<typeof WatchStock>(() => () => {})
@@ -10,7 +10,7 @@ export const StockWatcher = createContext<typeof WatchStock>(() => () => {})
 /** The least wait before an outdated page reloads. It spreads out a crowd, and lets a lagging server catch up. */
 const reloadDelayMs = 2000
 
-/** Returns the tiles with current prices and stock. They keep their places, so nothing moves under the pointer. */
+/** Returns the tiles with current prices, stock and launch times. They keep their places, so nothing moves. */
 export function useLiveTiles(tiles: readonly ProductTile[]): readonly ProductTile[] {
   const watchStock = useContext(StockWatcher)
   const [stock, setStock] = useState<StockPoll['listings'] | null>(null)
@@ -21,9 +21,14 @@ export function useLiveTiles(tiles: readonly ProductTile[]): readonly ProductTil
   }, [tiles])
 
   return tiles.map((tile, index) => {
-    const current = stock === null ? tile : { ...tile, ...(stock[index] ?? { available: 0, inCarts: 0 }) }
+    const current = stock === null ? tile : updateTile(tile, stock[index] ?? null)
     return addOwnUnits(current, ownListingUnits.value.get(tile.link))
   })
+}
+
+function updateTile(tile: ProductTile, polled: StockPoll['listings'][number]): ProductTile {
+  const opens = polled?.opens ?? null
+  return { ...tile, ...(polled ?? { available: 0, inCarts: 0 }), opens: isUpcoming(opens) ? opens : null }
 }
 
 /** Returns a product's variants with current prices and stock. Reloads the page if its `revision` changes. */

@@ -20,9 +20,10 @@ export interface StockResponse {
   readonly gzipped: Buffer | null
 }
 
-interface CachedPoll extends StockResponse {
+type StoreStatus = Pick<StockPoll, 'state' | 'opens'>
+
+interface CachedPoll extends StockResponse, StoreStatus {
   readonly version: number
-  readonly state: StockPoll['state']
 }
 
 /** The responses to `GET /store/stock`. Each is computed once per change, however many customers ask. */
@@ -38,14 +39,14 @@ export class StockPolls {
   }
 
   /** `url` identifies the query. The ETag depends only on the content, so it is the same on every server. */
-  get(url: string, query: StockQuery, state: StockPoll['state']): StockResponse {
+  get(url: string, query: StockQuery, { state, opens }: StoreStatus): StockResponse {
     const { version } = this.#listings
     const cached = this.#cache.get(url)
-    if (cached?.version === version && cached.state === state) return cached
+    if (cached?.version === version && cached.state === state && cached.opens === opens) return cached
 
-    const data: StockPoll = { state, ...this.#listings.readStock(query) }
+    const data: StockPoll = { state, opens, ...this.#listings.readStock(query) }
     const json = JSON.stringify({ data })
-    const poll = { ...(cached?.json === json ? cached : encodeResponse(json)), version, state }
+    const poll = { ...(cached?.json === json ? cached : encodeResponse(json)), version, state, opens }
 
     this.#cache.set(url, poll)
     return poll

@@ -316,7 +316,7 @@ function createFooterLinks(context: Context): EmailLink[] {
   if (!orderUrl) return []
 
   const links = getPolicyLinks(settings.pages, language).flatMap(({ title, link }) => {
-    const url = resolveUrl(link, context)
+    const url = resolveUrl(`${link}?lang=${language}`, context)
     return url ? { label: title, url } : []
   })
   if (!followsEuRules(settings)) return links
