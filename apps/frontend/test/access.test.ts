@@ -125,6 +125,7 @@ const permissionsTable = `
   POST   /orders/1/replacements               o     a
   PUT    /orders/1/note                       o     a
   GET    /page/orders/1/buyer-history         o     a
+  GET    /page/orders/1/debit                 o     a
   GET    /page/orders/1/dispute               o     a
   POST   /page/orders/1/settle                o     a
   POST   /orders/1/refund                     o     a

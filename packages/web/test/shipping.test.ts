@@ -2,8 +2,8 @@ import './fixtures/browser-globals.ts'
 import t from 'tap'
 import { cacheOrders } from '../src/admin/orders/model/order-cache.ts'
 import { describePickupWait } from '../src/admin/orders/model/pickups.ts'
+import { acceptScannedLabel } from '../src/admin/orders/model/tracking-drafts.ts'
 import { willCustomerSeeTracking } from '../src/admin/orders/model/tracking-visibility.ts'
-import { acceptScannedLabel } from '../src/admin/shipping/tracking-drafts.ts'
 import { openAdmin } from './fixtures/admin.ts'
 
 const lines = [{ name: 'MUG', price: 8, quantity: 1, returned: 0 }]

@@ -7,8 +7,10 @@ import { createProductMatcher, createWordMatcher, getSpellings, splitSearch, toS
 /** A shorter number must be a whole word. Otherwise, every order number would be found in some tracking number. */
 const minPartialNumberDigits = 7
 
-/** A whole email address, also in the angle brackets that mail programs copy with it. */
-const emailPattern = /^<?([^@<>]+@[^@<>]+\.[^@<>.]{2,})>?$/
+const emailPattern = /^[^@<>]+@[^@<>]+\.[^@<>.]{2,}$/
+
+/** The brackets, quotes and punctuation that get copied with an email address, as from the end of a sentence. */
+const aroundEmailPattern = /^[<(["“„]+|[>)\]"”“.;:!?]+$/g
 
 /** A UPC, an EAN, or a GTIN-14. A scanner may add up to two leading zeros, which turn one into the next. */
 const barcodePattern = /^0{0,2}(\d{12,14})$/
@@ -81,8 +83,8 @@ export function parseSearch(search: string): SearchWord[] {
   const phoneNumbers = listPhoneNumbers(search)
 
   return words.map(word => {
-    const email = emailPattern.exec(word)?.[1]
-    if (email !== undefined) return parseEmail(email)
+    const email = word.replace(aroundEmailPattern, '')
+    if (emailPattern.test(email)) return parseEmail(email)
 
     const { orderNumber, isIn, isInProduct = isIn } = parseWord(word)
     const phones = phoneNumbers.filter(parts => parts.includes(word)).map(parts => parts.join(''))

@@ -128,6 +128,12 @@ export interface CartItem {
   readonly alternative?: { readonly name: string; readonly variant: string } | undefined
 }
 
+/** What a pending bank debit collects. The order itself gets Stripe's discount and tax only once it's paid. */
+export interface DebitAmounts {
+  readonly total: number
+  readonly extras: Extra[]
+}
+
 export const BuyerWithdrawal = Type.Object({
   at: member(Timestamp, 'When the customer withdrew.'),
   isPartial: member(Type.Boolean(), 'Whether it covers only part of the order.'),

@@ -145,7 +145,11 @@ export function setWithdrawalName(entry: BuyerEntry, name: string): BuyerEntry {
  * Even an erased buyer can withdraw, and the seller needs their words. A full list stays as it is. Its spare room is
  * for withdrawals that were saved here, but then failed to be logged.
  */
-export function addWithdrawnItems(entry: BuyerEntry, added: WithdrawnItems, resolvedTimes: readonly string[]): BuyerEntry {
+export function addWithdrawnItems(
+  entry: BuyerEntry,
+  added: WithdrawnItems,
+  resolvedTimes: readonly string[],
+): BuyerEntry {
   const { withdrawnItems = [] } = entry
   const isFull = withdrawnItems.length >= 2 * maxWithdrawals
   if (isFull || findWithdrawnItems(entry, added, resolvedTimes) !== undefined) return entry
@@ -154,9 +158,15 @@ export function addWithdrawnItems(entry: BuyerEntry, added: WithdrawnItems, reso
 }
 
 /** Finds what a retry repeats. The words of a withdrawal at one of the `resolvedTimes` start a new one instead. */
-export function findWithdrawnItems(entry: BuyerEntry, { at, items }: WithdrawnItems, resolvedTimes: readonly string[]): WithdrawnItems | undefined {
+export function findWithdrawnItems(
+  entry: BuyerEntry,
+  { at, items }: WithdrawnItems,
+  resolvedTimes: readonly string[],
+): WithdrawnItems | undefined {
   const isRecent = (saved: WithdrawnItems) => Math.abs(Date.parse(at) - Date.parse(saved.at)) < withdrawalRetryWindowMs
-  return entry.withdrawnItems?.find(saved => saved.items === items && isRecent(saved) && !resolvedTimes.includes(saved.at))
+  return entry.withdrawnItems?.find(
+    saved => saved.items === items && isRecent(saved) && !resolvedTimes.includes(saved.at),
+  )
 }
 
 /** Changes nothing if the buyer has been erased, already has this text, or has no room for it. */

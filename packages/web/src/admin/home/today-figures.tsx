@@ -90,7 +90,9 @@ function describeTax(): string | undefined {
 function describeShipping(): Figure {
   const onHold = ordersToShip.value.length - shippableOrders.value.length
   const pickups = pickupOrders.value.length
-  const oldestPaidAt = parcelOrders.value[0]?.paidAt
+
+  // A bank debit or a Pay later order is paid after orders with higher numbers.
+  const [oldestPaidAt] = parcelOrders.value.flatMap(({ paidAt }) => paidAt ?? []).sort()
 
   const hints = [
     oldestPaidAt && describeAge(oldestPaidAt),

@@ -9,6 +9,7 @@ import { ErrorAlert } from '../ui/form.tsx'
 import { Badge, EmptyState, PageHeader } from '../ui/layout.tsx'
 import { handleRowClick, SplitView } from '../ui/split-view.tsx'
 import { describeUnknownCustomer, ReplacementBadge, StatusBadge, TestBadge } from './components/order-labels.tsx'
+import { useDebitAmounts } from './model/debit-amounts.ts'
 import { describeAwaitedItems, getExchangedStates, summarizeKeptItems } from './model/item-states.ts'
 import { cachedOrders, listedOrderNumbers } from './model/order-cache.ts'
 import { exportOrders } from './model/order-export.ts'
@@ -107,7 +108,7 @@ function OrderTable() {
 }
 
 function OrderRow({ order, isOpen }: { order: OrderWithBuyer; isOpen: boolean }) {
-  const { number, createdAt, type, total } = order
+  const { number, createdAt, type, total, isEstimated } = useDebitAmounts(order)
   const itemId = String(number)
   const name = getCustomerName(order)
 
@@ -130,7 +131,7 @@ function OrderRow({ order, isOpen }: { order: OrderWithBuyer; isOpen: boolean })
         <ReplacementBadge order={order} />
         {isPartlyRefunded(order) && <Badge>{t('Partly refunded')}</Badge>}
       </span>
-      <span class="money">{formatCurrency(type === 'sell' ? -total : total)}</span>
+      <span class="money">{isEstimated ? '–' : formatCurrency(type === 'sell' ? -total : total)}</span>
     </a>
   )
 }

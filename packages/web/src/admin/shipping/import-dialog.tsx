@@ -2,6 +2,7 @@ import { carriers } from '@bazaar/contract/rules/shipping'
 import { useState } from 'preact/hooks'
 import { ApiRequestError } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
+import { usualCarrier } from '../orders/model/tracking-drafts.ts'
 import { capitalize } from '../state/format.ts'
 import { Button } from '../ui/button.tsx'
 import { takeChosenFiles } from '../ui/chosen-files.ts'
@@ -13,7 +14,6 @@ import { askAboutMissingItems } from './missing-items-dialog.tsx'
 import { OutdatedLabelsNotice } from './outdated-labels.tsx'
 import { describeEmails, getRecipient } from './ship-orders.ts'
 import { type Shipment, shipWithUndo } from './shipments.ts'
-import { usualCarrier } from './tracking-drafts.ts'
 import {
   planTrackingImport,
   readTrackingUpload,

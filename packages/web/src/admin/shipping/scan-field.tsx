@@ -5,6 +5,7 @@ import { useEffect, useState } from 'preact/hooks'
 import { catchApiError } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
 import { cachedOrders, loadOrder } from '../orders/model/order-cache.ts'
+import { acceptScannedLabel } from '../orders/model/tracking-drafts.ts'
 import { getProductTitle } from '../state/product-state.ts'
 import { useBarcodeScanner } from '../ui/barcode-scanner.ts'
 import { getErrorMessages } from '../ui/error-messages.ts'
@@ -12,7 +13,6 @@ import { SearchField } from '../ui/fields.tsx'
 import { findProductByCode } from '../ui/product-codes.ts'
 import { setSelected } from './selection.ts'
 import { parseSlipCode } from './slip-code.tsx'
-import { acceptScannedLabel } from './tracking-drafts.ts'
 
 /** Typed text filters the list after this pause. A scanner finishes sooner, so its codes never do. */
 const searchDelayMs = 200

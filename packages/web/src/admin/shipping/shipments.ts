@@ -7,11 +7,11 @@ import { type ApiRequestError, catchApiError, requestConcurrently } from '../../
 import { t } from '../../shared/i18n.ts'
 import { cachedOrders, cacheOrders, loadOrder } from '../orders/model/order-cache.ts'
 import { sendOrderUpdate } from '../orders/model/order-updates.ts'
+import { trackingDrafts } from '../orders/model/tracking-drafts.ts'
 import { getErrorMessages } from '../ui/error-messages.ts'
 import { showToast } from '../ui/toast-state.ts'
 import { setSelected } from './selection.ts'
 import { formatOrderTitle } from './ship-orders.ts'
-import { trackingDrafts } from './tracking-drafts.ts'
 
 /** How long Undo is offered. It ends before the buyer's email goes out, which is a minute after shipping. */
 export const undoWindowMs = 45_000

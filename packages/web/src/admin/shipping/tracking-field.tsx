@@ -2,12 +2,20 @@ import { carriers } from '@bazaar/contract/rules/shipping'
 import { useComputed } from '@preact/signals'
 import { t } from '../../shared/i18n.ts'
 import { Input } from '../../shared/ui/components.tsx'
-import { isTrackingValid, setCarrier, setTrackingNumber, trackingDrafts } from './tracking-drafts.ts'
+import {
+  describeLabelConflict,
+  isTrackingValid,
+  setCarrier,
+  setTrackingNumber,
+  trackingDrafts,
+} from '../orders/model/tracking-drafts.ts'
 
 /** An order's tracking number. Once there is one, its carrier can be chosen too. */
 export function TrackingField({ orderNumber }: { orderNumber: number }) {
-  // The computed value keeps a keystroke from rendering the fields of all the other orders.
-  const draft = useComputed(() => trackingDrafts.value.get(orderNumber)).value
+  // The computed values keep a keystroke from rendering the fields of all the other orders.
+  const draftSignal = useComputed(() => trackingDrafts.value.get(orderNumber))
+  const conflict = useComputed(() => draftSignal.value && describeLabelConflict(orderNumber, draftSignal.value.number))
+  const draft = draftSignal.value
   const isInvalid = draft !== undefined && !isTrackingValid(draft)
   const number = String(orderNumber)
 
@@ -39,6 +47,11 @@ export function TrackingField({ orderNumber }: { orderNumber: number }) {
         </select>
       )}
       {isInvalid && <small class="due">{t('Use only letters and digits.')}</small>}
+      {conflict.value && (
+        <small class="due" role="alert">
+          {conflict.value}
+        </small>
+      )}
     </div>
   )
 }

@@ -5,10 +5,10 @@ import { useEffect } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
 import { persistedSignal } from '../../shared/storage.ts'
 import { hasParcel } from '../orders/model/parcel-contents.ts'
+import { getTracking, isTrackingValid } from '../orders/model/tracking-drafts.ts'
 import { Button } from '../ui/button.tsx'
 import { Dialog, DialogActions } from '../ui/dialog.tsx'
 import { type Shipment, skippedOrderMessages } from './shipments.ts'
-import { getTracking, isTrackingValid } from './tracking-drafts.ts'
 
 /** A seller who mails untracked letters is asked once, not for each of them. */
 const hasAcceptedUntracked = persistedSignal('untracked', false)

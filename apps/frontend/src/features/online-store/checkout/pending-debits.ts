@@ -20,7 +20,7 @@ interface DebitRead {
 
 /**
  * Stripe's discount and tax are saved in an order only once it's paid. While a bank debit is pending, and after it has
- * failed, this reads them from Stripe for the customer's order page and emails.
+ * failed, this reads them from Stripe for the customer's order page, the emails and the admin.
  */
 export class PendingDebits {
   readonly #account: PaymentAccount

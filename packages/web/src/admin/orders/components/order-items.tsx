@@ -8,6 +8,7 @@ import { formatCurrency } from '../../state/format.ts'
 import { SumRow } from '../../ui/layout.tsx'
 import { getDisplayedSku } from '../../ui/sku.ts'
 import { Thumbnail } from '../../ui/thumbnail.tsx'
+import { useDebitAmounts } from '../model/debit-amounts.ts'
 import { getExchangedStates } from '../model/item-states.ts'
 import { getLineTitle, isOnlineOrder } from '../model/order-helpers.ts'
 import { hasBeenCharged, type Quantities } from '../model/refund-plan.ts'
@@ -59,9 +60,10 @@ function describeExtra(order: OrderDetails, title: string, index: number): strin
 }
 
 function OrderTotals({ order }: { order: OrderDetails }) {
-  const { extras = [], total, refunded = 0, payment, type } = order
+  const { extras = [], total, refunded = 0, payment, type, isEstimated } = useDebitAmounts(order)
   const isTaxIncluded = !extras.some(({ title }) => title === 'Tax')
   const isPaid = hasBeenCharged(order) && type !== 'sell' && (payment?.amount ?? total) === total
+  const unpaidLabel = isEstimated ? t('Total before any discount or added tax') : t('Total')
 
   const { shipping, goodwill } = sumRefundsByPurpose(order, refunded)
   const { cash = 0, card = 0, other = 0 } = order.refundsByMethod ?? {}
@@ -84,7 +86,7 @@ function OrderTotals({ order }: { order: OrderDetails }) {
       {extras.map(({ title, price }, index) => (
         <SumRow key={index} class="quiet" label={describeExtra(order, title, index)} amount={formatCurrency(price)} />
       ))}
-      <SumRow class="total" label={isPaid ? t('Total paid') : t('Total')} amount={formatCurrency(total)} />
+      <SumRow class="total" label={isPaid ? t('Total paid') : unpaidLabel} amount={formatCurrency(total)} />
       {followingRows.map(([label, amount]) =>
         amount ? <SumRow key={label} class="quiet" label={label} amount={formatCurrency(amount)} /> : null,
       )}

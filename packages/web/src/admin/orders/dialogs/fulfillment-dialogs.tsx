@@ -21,6 +21,7 @@ import { assertUnchangedInStripe, shipOrder, updateOrderIfUnchanged } from '../m
 import { manualRefundHint } from '../model/refund-form.ts'
 import { getDueAfterCancellation, getRefundableAmount } from '../model/refund-plan.ts'
 import { getDueForCanceledReplacement, isUnsent, type ReturnRow, returnReplacedItems } from '../model/return-plan.ts'
+import { describeLabelConflict } from '../model/tracking-drafts.ts'
 import { willCustomerSeeTracking } from '../model/tracking-visibility.ts'
 import { RefundMethodField } from './refund-method-field.tsx'
 import { RestockField, useRestockChoice } from './restock-choice.tsx'
@@ -59,7 +60,11 @@ export function TrackingDialog({ state }: { state: DialogState }) {
         label={t('Tracking number')}
         autofocus
         hint={order.packed ? t('Leave it empty to remove the tracking.') : t('Type it, or scan the label.')}
-        error={!isValid && t('A tracking number can have up to 64 letters and digits.')}
+        error={
+          isValid
+            ? describeLabelConflict(order.number, number)
+            : t('A tracking number can have up to 64 letters and digits.')
+        }
         value={typedNumber}
         onValueChange={setTypedNumber}
       />

@@ -67,9 +67,7 @@ async function sendAction(process: string, action: ProcessControlAction): Promis
 async function observeRecovery(fault: ObservedFault, injectedAtMs: number): Promise<void> {
   const lostBefore = loadTestTotals.lost
   const hasRecovered = () =>
-    isFrontendReachable.value &&
-    (monitoredCluster.value?.leader ?? null) !== null &&
-    haveAllClientsRecovered(injectedAtMs)
+    isFrontendReachable.value && hasRunningLeader(fault) && haveAllClientsRecovered(injectedAtMs)
 
   while (performance.now() - fault.atMs < minObservationMs || !hasRecovered()) await delay(recoveryPollIntervalMs)
   const { longestWaitMs } = loadTestTotals
@@ -84,4 +82,10 @@ async function observeRecovery(fault: ObservedFault, injectedAtMs: number): Prom
 
   while (await catchApiError(verifyLoadTestOrders)) await delay(minObservationMs)
   reportRecovery(loadTestTotals.lost - lostBefore)
+}
+
+/** The latest status may be from before the fault, and then still names the killed or paused replica as the leader. */
+function hasRunningLeader({ process }: ObservedFault): boolean {
+  const leader = monitoredCluster.value?.leader ?? null
+  return leader === process ? processStates.value.get(process) === 'up' : leader !== null
 }
