@@ -8,7 +8,7 @@ import type { Alert } from '@bazaar/contract'
 import t from 'tap'
 import { assertShape } from '../support/assert-shape.ts'
 import { refusal } from '../support/mocks/stripe-api/errors.ts'
-import { buy, withdraw } from '../support/store/buyer.ts'
+import { buy, tryCheckout, withdraw } from '../support/store/buyer.ts'
 import { openStore, startStripe, storeOptions } from '../support/store/store-setup.ts'
 import { bearer, TestShop } from '../support/test-shop.ts'
 import { waitFor } from '../support/wait.ts'
@@ -161,3 +161,33 @@ t.test('a webhook that has stopped is listed until it is removed', async t => {
   await store.runOrThrow('hooks', 'remove', `http://${host}/orders`)
   await waitFor('the alert to end', async () => (await findStuck()) === null)
 })
+
+t.test('a withdrawal after a resolved one gets its own receipt and alert, even with the same words', async t => {
+  for (const items of [undefined, 'The blue one']) {
+    const { number, page } = await buy(store, stripe, (await store.addProduct()).cart)
+    const send = async () => (await withdraw(store, { page, items })).data.at
+    const first = await send()
+    await store.requestOrThrow('PUT', `/orders/${number}/withdrawal`, { isResolved: true })
+    await waitForNoAlert(number)
+
+    const second = await send()
+    t.ok(second > first)
+    t.equal(await send(), second, 'a repeat returns the same receipt')
+    t.hasStrict(await waitForAlert(number), { kind: 'withdrawal', since: second })
+  }
+})
+
+t.test(
+  'a proxy on this server that lacks --trust-proxy keeps the limit on unpaid carts, and raises an alert',
+  async t => {
+    const { cart } = await store.addProduct({ quantity: 50 })
+    const lines = [{ ...cart.lines[0], quantity: 10 }]
+    const reserve = async (addresses: string) =>
+      (await tryCheckout(store, { ...cart, lines }, { 'x-forwarded-for': addresses })).status
+    const findProxyAlert = async () => (await listAll(store)).find(({ cause }) => cause === 'shared-address') ?? null
+
+    t.strictSame([await reserve('203.0.113.1'), await reserve('203.0.113.2'), await findProxyAlert()], [200, 200, null])
+    t.equal(await reserve('198.51.100.9, 203.0.113.1'), 429)
+    await waitFor('the alert', findProxyAlert)
+  },
+)

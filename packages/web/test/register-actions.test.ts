@@ -30,7 +30,7 @@ import {
 import { loadSales, removeSale } from '../src/admin/register/sale-storage.ts'
 import { completeSale, payReservation } from '../src/admin/register/sales.ts'
 import { sendOrder } from '../src/admin/state/outbox.ts'
-import { storeProducts } from '../src/admin/state/product-state.ts'
+import { archivedProducts, storeProducts } from '../src/admin/state/product-state.ts'
 import { getDraftStorageKey } from '../src/admin/ui/form-drafts.ts'
 import { ApiRequestError } from '../src/shared/api.ts'
 import { safeSessionStorage } from '../src/shared/storage.ts'
@@ -218,4 +218,28 @@ t.test("a mixed cart gets a customer ID for its limited product, and an empty na
   const { requests } = mockApi({ data: createOrder({ expiresAt: yesterday }) })
   await createPayLaterOrder({ name: '', note: '', days: 1 })
   assertShape(t, requests, [['POST /orders', { customer: /^register-\w{24}$/ }]])
+})
+
+t.test('a sale records its payment only once the shop has had a product of its own', async t => {
+  const tux = { name: 'Tux', price: 25.99, quantity: 9 }
+  const vase = { name: 'VASE', price: 40, quantity: 1 }
+  t.teardown(() => {
+    archivedProducts.value = new Map()
+  })
+
+  for (const [title, hasOwnProducts, rows, payment] of [
+    ['only samples', false, [tux], undefined],
+    ['an own product, added in this visit', false, [tux, vase], 'cash'],
+    ['an own product, added and archived in this visit', false, [tux, { ...vase, isArchived: true }], 'cash'],
+    ["an archived own product that the tab hasn't loaded", true, [tux], 'cash'],
+  ] as const) {
+    openAdmin({ samples: ['Tux'], hasOwnProducts })
+    storeProducts(rows, { isComplete: true })
+    emptyCart()
+    addToCart('Tux')
+
+    const { requests } = mockApi({ data: createOrder() })
+    await completeSale('cash')
+    t.strictSame([requests.length, requests[0][1].data.payment], [1, payment], title)
+  }
 })

@@ -127,11 +127,11 @@ t.test('products that are sold out or no longer for sale keep their titles, and 
   t.equal(cartTotal.value, 0)
 })
 
-t.test('taking another variant replaces the line with one more unit of that variant', async t => {
+t.test('taking another variant adds all of the line’s units to that variant', async t => {
   addToStoreCart('CAP', 1)
   mockApi(listItems(cap))
   await swapVariant('MUG', 'CAP')
-  t.strictSame(readUnits(), { CAP: 2 })
+  t.strictSame(readUnits(), { CAP: 3 })
 })
 
 t.test('the total includes the chosen shipping method, or else the cheapest to the country', async t => {
@@ -333,6 +333,24 @@ t.test('whoever loses the race for the last units is told that they are reserved
   await beginCheckout()
   assertShape(t, reducedLines.value.map(describeShortage), [/“Mug” is reserved for another order\./])
 })
+
+t.test(
+  'after an error from Stripe, the customer’s own released units don’t look reserved for another order',
+  async t => {
+    const respond = delayResponse()
+    const waiting = beginCheckout()
+    updateCartItem('MUG', { available: 0, inCarts: 2 })
+
+    const shortages: string[] = []
+    t.teardown(reducedLines.subscribe(lines => shortages.push(...lines.map(describeShortage))))
+    mockApi(listItems({ ...mug, available: 2 }))
+    respond(createFailure('PAYMENT_DOWN', {}, 503))
+    await waiting
+
+    t.strictSame(shortages, [])
+    t.match(cartMessage.value, 'We can’t take payments right now.')
+  },
+)
 
 t.test('a checkout that was already paid leads to its order, and a closed one is forgotten', async t => {
   updateCart({ page: 'cs_1', kept: { MUG: 2 } })

@@ -14,6 +14,8 @@ export const customerOrders = [
 export const customerSearches = {
   'ann.lee@example.org': [1, 6],
   'Ann Lee <ANN.LEE@example.org>': [1, 6],
+  'ann.lee@example.org.': [1, 6],
+  '(ann.lee@example.org);': [1, 6],
   'ann.lee@': [1, 2, 3, 4, 6, 7],
   '@example.org.uk': [3],
   'müller@example.org': [4],

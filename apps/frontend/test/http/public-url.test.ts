@@ -2,7 +2,12 @@ import type { Socket } from 'node:net'
 import { frontendSettings } from '@bazaar/contract'
 import t from 'tap'
 import { createHostValidator } from '../../src/http/browser-security.ts'
-import { type ProxiedRequest, findLocalProxyClient, ProxyWatch, proxyObservationLifetimeMs } from '../../src/http/proxy-watch.ts'
+import {
+  findLocalProxyClient,
+  type ProxiedRequest,
+  ProxyWatch,
+  proxyObservationLifetimeMs,
+} from '../../src/http/proxy-watch.ts'
 import { PublicUrl } from '../../src/http/public-url.ts'
 
 const origin = 'https://shop.example'

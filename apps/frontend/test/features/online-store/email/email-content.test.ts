@@ -157,7 +157,7 @@ t.test("the titles that the admin suggests are in the buyer's language, and the 
 
   t.notMatch(text, /Local pickup|Impressum/)
   t.match(text, 'Recogida en persona: 0,00')
-  t.match(text, /Aviso legal: \S+policies\/impressum\nOur story: .*\nTerms: .*\nAGB: /)
+  t.match(text, /Aviso legal: \S+policies\/impressum\?lang=es\nOur story: .*\nTerms: .*\nAGB: /)
 })
 
 t.test('if a debit arrives after a withdrawal, the confirmation says that the withdrawal still counts', async t => {
@@ -187,7 +187,10 @@ t.test("an email has the store's readable accent and header image, and links to 
   const email = render({ settings, record }, { accentColor: '#ffff00', header: createHeader(1000) })
   assertShape(t, email, { html: /src="cid:header"/, images: [{ cid: 'header' }] })
   t.match(email.html, /background: #6\w6\w00; color: #fff/)
-  t.match(email.text, 'Legal notice: https://example.org/merch/policies/legal-notice\n')
+  t.match(email.text, 'Legal notice: https://example.org/merch/policies/legal-notice?lang=en\n')
+
+  const inFrench = render({ settings, record: { ...record, language: 'fr' } })
+  t.match(inFrench.text, 'https://example.org/merch/policies/legal-notice?lang=fr\n')
 
   const withHugeHeader = render({}, { header: createHeader(2_000_000) })
   t.strictSame([withHugeHeader.images, withHugeHeader.html.includes('cid:')], [[], false])

@@ -95,13 +95,19 @@ t.test("a stock poll is cached until the stock or the store's state changes", as
   let available = 5
   const listings = { version: 1, readStock: () => ({ available }) as never }
   const polls = new StockPolls(listings)
-  const first = polls.get('/a', emptyQuery, 'open')
-  t.equal(polls.get('/a', emptyQuery, 'open'), first)
+  const first = polls.get('/a', emptyQuery, { state: 'open' })
+  t.equal(polls.get('/a', emptyQuery, { state: 'open' }), first)
 
   available--
   listings.version++
-  t.not(polls.get('/a', emptyQuery, 'open').etag, first.etag)
-  t.strictSame(JSON.parse(polls.get('/a', emptyQuery, 'closed').json).data, { state: 'closed', available: 4 })
+  t.not(polls.get('/a', emptyQuery, { state: 'open' }).etag, first.etag)
+  t.strictSame(JSON.parse(polls.get('/a', emptyQuery, { state: 'closed' }).json).data, {
+    state: 'closed',
+    available: 4,
+  })
+
+  const [may, june] = ['2099-05-01', '2099-06-01'].map(opens => polls.get('/a', emptyQuery, { state: 'soon', opens }))
+  t.not(may.etag, june.etag)
 })
 
 t.test("an image is read once, a failed or empty read isn't kept, and waiting reads are limited", async t => {
@@ -157,7 +163,7 @@ t.test('stock polls are kept by URL, up to 2 MiB', async t => {
   const urlLength = 1023 * 1024
   const reads: string[] = []
   const polls = new StockPolls({ version: 1, readStock: ({ names }) => void reads.push(...names) })
-  for (const name of 'abacab') polls.get(name.repeat(urlLength), { ...emptyQuery, names: [name] }, 'open')
+  for (const name of 'abacab') polls.get(name.repeat(urlLength), { ...emptyQuery, names: [name] }, { state: 'open' })
 
   t.equal(reads.join(''), 'abcb')
 })
