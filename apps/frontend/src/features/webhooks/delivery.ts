@@ -2,7 +2,7 @@ import { createHmac } from 'node:crypto'
 import { request as httpRequest, type RequestOptions } from 'node:http'
 import { request as httpsRequest } from 'node:https'
 import type { OrderEvent } from '@bazaar/client'
-import { createPinnedLookup, resolveGuardedHost } from '@bazaar/client/address-guard'
+import { createPinnedLookup, rejectMetadataService, resolveGuardedHost } from '@bazaar/client/address-guard'
 import {
   type Clock,
   extractBasicAuth,
@@ -43,6 +43,7 @@ export async function postWebhookEvent(
   if (privateAddress !== undefined && !webhook.mayBeInside) {
     throw new Error(`${privateAddress} is in this server's own network`)
   }
+  rejectMetadataService(addresses)
 
   const payload: WebhookPayload = { type: 'order.changed', timestamp: event.updatedAt, data: event }
   const body = JSON.stringify(payload)

@@ -1,7 +1,9 @@
+import { lookup } from 'node:dns/promises'
 import { domainToASCII } from 'node:url'
 import { isLocalMachineAddress } from '@bazaar/client'
+import { rejectMetadataService } from '@bazaar/client/address-guard'
 import { BazaarError, type MailAccount } from '@bazaar/contract'
-import { createTransport, type Transporter } from 'nodemailer'
+import { createTransport, type SMTPPoolOptions, type Transporter } from 'nodemailer'
 import { findMailErrorCause, quoteSmtpError } from './smtp-errors.ts'
 
 /** How many emails are sent at the same time. Some providers refuse more connections than this. */
@@ -34,9 +36,11 @@ export function createSmtpTransport(
   const hasImplicitTls = implicitTlsPorts.has(port) || (smtp2goTlsPorts.has(port) && smtp2goHostPattern.test(host))
   const allowsPlainText = isLocal && !hasImplicitTls
 
-  return createTransport({
+  const options: SMTPPoolOptions = {
     host,
     port,
+    // Nodemailer calls this before each connection, and opens the socket itself if it gets none.
+    getSocket: (_options, callback) => checkMailHost(host).then(() => callback(null, false), callback),
     // The default greeting is this computer's name, and strict servers hang up unless that is a full domain name.
     name: domainToASCII(from.slice(from.lastIndexOf('@') + 1)),
     secure: hasImplicitTls,
@@ -55,7 +59,13 @@ export function createSmtpTransport(
     socketTimeout: replyTimeoutMs,
     disableFileAccess: true,
     disableUrlAccess: true,
-  })
+  }
+  return createTransport(options)
+}
+
+/** A mail server may be on the private network. If the lookup fails, Nodemailer's own lookup reports that. */
+async function checkMailHost(host: string): Promise<void> {
+  rejectMetadataService(await lookup(host, { all: true }).catch(() => []))
 }
 
 /** Checks an account before it's saved, by signing in to its mail server. It sends nothing. */
