@@ -23,11 +23,23 @@ export function explainS3Error(error: unknown, action: S3Action, config: S3Confi
   const failure = error as S3Failure
   const server = config.endpoint === '' ? 'Amazon S3' : new URL(config.endpoint).host
   const [problem, message, field] =
+    (config.usesRole ? explainRoleError(failure, action, config.bucket) : null) ??
     explainErrorCode(failure, action, config.bucket, server) ??
     explainNetworkError(failure, server) ??
     explainStatus(failure, server)
 
   return new DestinationError(problem, message, { field })
+}
+
+/** The advice for an access key doesn't apply to an instance's role. */
+function explainRoleError({ name }: S3Failure, action: S3Action, bucket: string): Explanation | null {
+  if (/^(?:ExpiredToken|InvalidToken|InvalidAccessKeyId)$/.test(name)) {
+    return ['wrong-key', "the credentials of this instance's role were rejected; check that the role still exists"]
+  }
+  if (name !== 'AccessDenied') return null
+
+  const fix = 'allow that in its policy, or set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY'
+  return ['no-permission', `this instance's role has no permission to ${action} the bucket ${bucket}; ${fix}`]
 }
 
 function explainErrorCode(failure: S3Failure, action: S3Action, bucket: string, server: string): Explanation | null {
