@@ -26,6 +26,11 @@ retry() {
   return 1
 }
 
+# Whether CloudFormation has ever accepted a deployment to this instance.
+has_succeeded() {
+  compgen -G "$install_dir/builds/*/.succeeded" >/dev/null
+}
+
 # Allows the order log to switch to a newer format. A lock that a person created has no commit id in it, and stays.
 release_format_lock() {
   if grep -qxE '[0-9a-f]{40}' "$format_lock" 2>/dev/null; then

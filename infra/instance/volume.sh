@@ -90,10 +90,11 @@ grow_file_system() {
 
 # Unmounts the volume after a failed first deployment, because CloudFormation then deletes it.
 release_volume() {
-  if compgen -G "$install_dir/builds/*/.succeeded" >/dev/null; then
+  if has_succeeded; then
     return 0
   fi
-  systemctl stop 'bazaar-*' bazaar.target || true
+  # The units may not exist yet. An error about that would end up in CloudFormation's reason.
+  systemctl stop 'bazaar-*' bazaar.target 2>/dev/null || true
   if mountpoint -q "$data_dir"; then
     umount "$data_dir" || true
   fi

@@ -40,6 +40,11 @@ export function resolveCommit(name: string): string | null {
   return tryRun('git', 'rev-parse', '--verify', '--quiet', `${name}^{commit}`)
 }
 
+/** Lists the paths in a directory of a commit, one per line. Null if this checkout has no such commit. */
+export function listCommitFiles(commit: string, directory: string): string | null {
+  return tryRun('git', 'ls-tree', '--full-tree', '--name-only', commit, directory)
+}
+
 /** Converts a git remote to an HTTPS URL without credentials, which needs no SSH key. Null for a local directory. */
 export function toPublicRepositoryUrl(origin: string): string | null {
   const sshMatch = /^(?:ssh:\/\/)?git@([^:/]+)[:/](.+)$/.exec(origin)

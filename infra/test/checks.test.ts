@@ -8,7 +8,7 @@ import * as ec2 from '@aws-sdk/client-ec2'
 import t, { type Test } from 'tap'
 import { createTempDirectory } from '../../test/support/temp-directory.ts'
 import { AwsClient, type DeployedInstance } from '../lib/deploy/aws-client.ts'
-import { checkCommit, checkLogFormat } from '../lib/deploy/commit-checks.ts'
+import { checkCommit, checkLogFormat, predatesBackups } from '../lib/deploy/commit-checks.ts'
 import { chooseDefaultInstanceType, describeDnsStatus } from '../lib/deploy/deploy.ts'
 import { checkInstanceTypeForCdk } from '../lib/deploy/instance-types.ts'
 import { accessChecks, describeVolumeLoss, environmentChecks } from '../lib/deploy/preflight.ts'
@@ -76,6 +76,13 @@ t.test('a commit from before 3.0 is rejected', async t => {
     const commit = commitWithFormat(10, version)
     t.equal(await checkCommit({ url, key: null }, commit), `${commit.slice(0, 12)} is in ${url}`)
   }
+})
+
+t.test('a commit whose installer has no backups is recognized', async t => {
+  const unreachable = () => Promise.reject(new Error('no repository'))
+  t.equal(await predatesBackups(unreachable, '72a666b52'), true)
+  t.equal(await predatesBackups(unreachable, 'HEAD'), false)
+  t.equal(await predatesBackups(unreachable, 'f'.repeat(40)), false)
 })
 
 t.test("a private repository isn't mistaken for a public one because of the user's own credentials", async t => {

@@ -8,6 +8,8 @@ export const everyChoice = {
   database: '/bazaar/database',
   adminToken: '/bazaar/token',
   snapshots: 'off',
+  backups: 'on',
+  alarmEmail: 'owner@shop.example',
   // A domain allows no other port.
   port: '80',
   cache: '77',

@@ -1,7 +1,10 @@
 /** Runs `bazaar deploy` in this process. AWS, the shop, git, the CDK and the context file are all fakes. */
 import { setImmediate } from 'node:timers/promises'
 import { CloudFormationClient } from '@aws-sdk/client-cloudformation'
+import { CloudWatchClient } from '@aws-sdk/client-cloudwatch'
 import { EC2Client } from '@aws-sdk/client-ec2'
+import { S3Client } from '@aws-sdk/client-s3'
+import { SNSClient } from '@aws-sdk/client-sns'
 import { SSMClient } from '@aws-sdk/client-ssm'
 import { mockModule } from '../../test/support/mock-module.ts'
 
@@ -29,6 +32,7 @@ await mockModule(import.meta.resolve('../lib/git-checkout.ts'), {
 })
 await mockModule(import.meta.resolve('../lib/deploy/commit-checks.ts'), {
   checkCommit: (repository: object) => current.respond('checkCommit', repository),
+  predatesBackups: async () => current.isCommitOld,
   checkLogFormat: () => current.respond('checkLogFormat', null),
 })
 const { runDeployCommand } = await import('../lib/deploy/command.ts')
@@ -37,6 +41,8 @@ export class FakeAccount {
   /** What the user types at a prompt, or null without a terminal. */
   answer: string | null = null
   context: Record<string, unknown> = {}
+  /** Whether the commit to deploy is from before the stack had a bucket. */
+  isCommitOld = false
   output = ''
   /** The registry in the user's npm configuration. */
   registry = 'https://registry.npmjs.org'
@@ -62,7 +68,8 @@ export class FakeAccount {
     current = this
     const send = async (command: { input: object }) =>
       (await this.respond(command.constructor.name.replace('Command', ''), command.input)) ?? {}
-    for (const { prototype } of [EC2Client, CloudFormationClient, SSMClient]) Object.assign(prototype, { send })
+    const clients = [EC2Client, CloudFormationClient, SSMClient, S3Client, CloudWatchClient, SNSClient]
+    for (const { prototype } of clients) Object.assign(prototype, { send })
 
     globalThis.fetch = async (url, options) => {
       const response = await this.respond(new URL(String(url)).pathname, { url, ...options })
@@ -125,7 +132,7 @@ export class FakeAccount {
 
     const response = this.responses[name]
     if (response instanceof Error) throw response
-    return typeof response === 'function' ? response() : response
+    return typeof response === 'function' ? response(input) : response
   }
 
   /** The last command's requests that changed something in the account. */

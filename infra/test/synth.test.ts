@@ -72,11 +72,22 @@ t.test('the user data for a private repository passes shellcheck', async t => {
   lintUserData(t, await synthesizeTemplate({ ...context, registry: 'https://npm.example' }, createTempDirectory()))
 })
 
-t.test('the template with daily snapshots passes cfn-lint', async t => {
-  const directory = createTempDirectory()
-  const context = { domain: 'shop.example', repository: 'https://git.example/shop', registry: 'https://npm.example' }
-  await synthesizeTemplate(context, directory)
-  lint(t, 'cfn-lint', [join(directory, 'Bazaar.template.json')])
+t.test('the templates with snapshots, backups and a restore pass cfn-lint', async t => {
+  const code = { repository: 'https://git.example/shop', registry: 'https://npm.example' }
+  const domain = 'shop.example'
+  const contexts = [
+    { domain, alarmEmail: 'owner@shop.example', database: '/bazaar/database' },
+    { domain, instanceProfile: 'Profile', backups: 'on' },
+    { backups: 'off', restoreFrom: 's3://old-bucket' },
+  ]
+
+  const files: string[] = []
+  for (const context of contexts) {
+    const directory = createTempDirectory()
+    await synthesizeTemplate({ ...code, ...context }, directory)
+    files.push(join(directory, 'Bazaar.template.json'))
+  }
+  lint(t, 'cfn-lint', files)
 })
 
 function lintUserData(t: Test, template: Template): void {

@@ -314,7 +314,7 @@ t.test('an instance with a database may read its two parameters and nothing else
 })
 
 t.test('replacing a lost instance changes no resource that refers to it, and keeps the IP address', async t => {
-  const context = { database: '/bazaar/database', domain: 'shop.example' }
+  const context = { database: '/bazaar/database', domain: 'shop.example', backups: 'off' }
   const [lost, next] = [getTemplate(context).Resources, getTemplate(context, { generation: 2 }).Resources]
   const common = Object.keys(lost).filter(id => id in next)
   for (const id of common) t.strictSame(next[id], lost[id], id)
@@ -399,7 +399,7 @@ t.test(
   "a stack with a domain keeps seven daily snapshots of its instance's data volume, also a reused one",
   async t => {
     for (const volume of [{}, { dataVolume: 'vol-0123456789abcdef0', zone: 'us-east-1b' }]) {
-      const template = getTemplate({ domain: 'shop.example', stack: 'Toys', ...volume })
+      const template = getTemplate({ domain: 'shop.example', stack: 'Toys', backups: 'off', ...volume })
       const stackTag = { Key: 'bazaar:stack', Value: 'Toys' }
       const targetTag = { Key: 'bazaar:snapshots', Value: 'Toys/1' }
       const zone = { 'Fn::GetAtt': [getLogicalId(template, 'AWS::EC2::Instance'), 'AvailabilityZone'] }
@@ -446,10 +446,118 @@ t.test('a stack without daily snapshots needs no role, and says why it has none'
   }
 
   t.strictSame(describe({}), [0, undefined])
-  t.strictSame(describe({ domain, snapshots: 'off' }), [0, 'off'])
+  t.strictSame(describe({ domain, snapshots: 'off', backups: 'off' }), [0, 'off'])
   assertShape(t, describe({ domain, instanceProfile: 'Lab' }), [0, /^none, .* own instance profile.* -c snapshots=on/])
   assertShape(t, describe({ domain, instanceProfile: 'Lab', snapshots: 'on' }), [2, /^daily/])
   t.equal(getUserData(getTemplate({ domain, snapshots: 'off' })), getUserData(getTemplate({ domain })), 'no restart')
+})
+
+const listTypes = ({ Resources }: Template) => Object.values(Resources).map(({ Type }) => Type)
+
+t.test('a stack has backups with a domain and no instance profile, unless --backups says otherwise', async t => {
+  const domain = 'shop.example'
+  const describe = (context: Context, overrides = {}) => {
+    const template = getTemplate(context, overrides)
+    const count = (type: string) => listTypes(template).filter(each => each === type).length
+    const isPassed = getUserData(template).includes('\nexport BACKUP_BUCKET=')
+    return [count('AWS::S3::Bucket'), count('AWS::CloudWatch::Alarm'), isPassed, template.Outputs.BackupSchedule?.Value]
+  }
+
+  t.strictSame(describe({}), [0, 0, false, undefined])
+  assertShape(t, describe({ domain }), [1, 2, true, /^continuous/])
+  assertShape(t, describe({ backups: 'on' }), [1, 2, true, /^continuous/])
+  assertShape(t, describe({ domain, backups: 'off' }), [0, 0, false, /^off/])
+  assertShape(t, describe({ domain, instanceProfile: 'Lab' }), [0, 0, false, /own instance profile.* -c backups=on/])
+  assertShape(t, describe({ domain }, { commitPredatesBackups: true }), [1, 0, true, /^none and no alarms, .* 4\.0/])
+
+  const { Outputs } = getTemplate({ instanceProfile: 'Lab', backups: 'on' })
+  t.match(JSON.stringify(Outputs.BackupPolicy?.Value), /s3:PutObject.*cloudwatch:PutMetricData/)
+  t.equal(getTemplate({ domain }).Outputs.BackupPolicy, undefined)
+})
+
+t.test('the bucket is private, outlives the stack, and keeps deleted files for a week', async t => {
+  const template = getTemplate({ domain: 'shop.example' })
+  const { Properties, DeletionPolicy, UpdateReplacePolicy } = getOnlyResource(template, 'AWS::S3::Bucket')
+  const { Tags: _, ...properties } = Properties
+
+  t.strictSame([DeletionPolicy, UpdateReplacePolicy], ['Retain', 'Retain'])
+  t.strictSame(properties, {
+    BucketEncryption: {
+      ServerSideEncryptionConfiguration: [{ ServerSideEncryptionByDefault: { SSEAlgorithm: 'AES256' } }],
+    },
+    LifecycleConfiguration: {
+      Rules: [
+        {
+          AbortIncompleteMultipartUpload: { DaysAfterInitiation: 1 },
+          ExpiredObjectDeleteMarker: true,
+          NoncurrentVersionExpiration: { NoncurrentDays: 7 },
+          Status: 'Enabled',
+        },
+      ],
+    },
+    PublicAccessBlockConfiguration: {
+      BlockPublicAcls: true,
+      BlockPublicPolicy: true,
+      IgnorePublicAcls: true,
+      RestrictPublicBuckets: true,
+    },
+    VersioningConfiguration: { Status: 'Enabled' },
+  })
+
+  const tlsOnly = { Effect: 'Deny', Condition: { Bool: { 'aws:SecureTransport': 'false' } } }
+  t.hasStrict(getOnlyResource(template, 'AWS::S3::BucketPolicy'), {
+    DeletionPolicy: 'Retain',
+    Properties: { PolicyDocument: { Statement: [tlsOnly] } },
+  })
+})
+
+t.test('the alarms email the address after 15 bad minutes, and silence counts as down', async t => {
+  const template = getTemplate({ domain: 'shop.example', alarmEmail: 'owner@shop.example' })
+  const topic = { Ref: getLogicalId(template, 'AWS::SNS::Topic') }
+  const alarm = (MetricName: string, TreatMissingData: string) => ({
+    DependsOn: [getLogicalId(template, 'AWS::CloudFormation::WaitCondition')],
+    Properties: {
+      ...{
+        Namespace: 'Bazaar',
+        MetricName,
+        TreatMissingData,
+        AlarmActions: [topic],
+        Period: 300,
+        EvaluationPeriods: 3,
+      },
+      ...{ Statistic: 'Maximum', ComparisonOperator: 'LessThanThreshold', Threshold: 1 },
+      Dimensions: [{ Name: 'Bucket', Value: { Ref: getLogicalId(template, 'AWS::S3::Bucket') } }],
+    },
+  })
+
+  const alarms = Object.values(template.Resources).filter(({ Type }) => Type === 'AWS::CloudWatch::Alarm')
+  t.hasStrict(alarms, [alarm('Ready', 'breaching'), alarm('BackedUp', 'ignore')])
+  t.strictSame(getOnlyResource(template, 'AWS::SNS::Subscription').Properties, {
+    TopicArn: topic,
+    Protocol: 'email',
+    Endpoint: 'owner@shop.example',
+  })
+
+  const withoutEmail = getTemplate({ domain: 'shop.example' })
+  t.match(withoutEmail.Outputs.Alarms?.Value, /^nobody would be told: /)
+  t.equal(getUserData(withoutEmail), getUserData(template), 'another address needs no restart')
+})
+
+t.test('a recovery touches the IP address only after it has succeeded, so its rollback completes', async t => {
+  const context = { domain: 'shop.example' }
+  const restore = { source: 's3://own', bucket: 'own', until: null }
+  const [lost, next] = [getTemplate(context), getTemplate(context, { generation: 2, restore })]
+  const [address, wait] = ['AWS::EC2::EIP', 'AWS::CloudFormation::WaitCondition'].map(type => getLogicalId(next, type))
+
+  const lostInstance = getLogicalId(lost, 'AWS::EC2::Instance')
+  const keptIds = Object.keys(lost.Resources).filter(id => id in next.Resources)
+  t.strictSame(
+    keptIds.filter(id => JSON.stringify(lost.Resources[id]?.Properties).includes(`"${lostInstance}"`)),
+    [address],
+  )
+  t.strictSame(next.Resources[address]?.DependsOn, [wait])
+  t.notOk(next.Resources[wait]?.DependsOn?.includes(address))
+  t.ok(keptIds.includes(getLogicalId(lost, 'AWS::S3::Bucket')))
 })
 
 t.test("no option's error repeats a password or a token", async t => {

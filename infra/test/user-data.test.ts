@@ -35,10 +35,11 @@ async function createInstance(t: Test) {
   const git = (...args: string[]) => execFileSync('git', ['-C', repository, ...author, ...args], { encoding: 'utf8' })
   git('init', '--quiet')
 
-  /** Commits the installer with these functions replaced. */
-  const commit = (overrides = '') => {
+  /** Commits the installer with these functions replaced, and without these files. */
+  const commit = (overrides = '', ...missingFiles: string[]) => {
     copyInstaller(join(repository, 'infra/instance'), home)
     appendFileSync(join(repository, 'infra/instance/services.sh'), stubbedSteps + overrides)
+    for (const name of missingFiles) rmSync(join(repository, 'infra/instance', name))
     git('add', '--all')
     git('commit', '--quiet', '--allow-empty', '--message', 'change')
     return git('rev-parse', 'HEAD').trim()
@@ -77,6 +78,35 @@ async function createInstance(t: Test) {
   const removeRepository = () => rmSync(repository, { recursive: true })
   return { home, formatLock, commit, boot, bootAndReadLock, removeRepository }
 }
+
+t.test('a new volume is restored before the services start, and only once', async t => {
+  const instance = await createInstance(t)
+  const stubs = `
+    get_region() { echo eu-west-1; }
+    bazaar() { echo "ran $1 $2 with $BAZAAR_BACKUP_TO: \${*:3}" >&2; }`
+  const commit = instance.commit(stubs)
+  const context = { restoreFrom: 's3://old', restoreUntil: 'now', stack: 'Copy' }
+  const listCommands = async () => (await instance.boot(commit, { context })).stdout.match(/^ran deploy .*/gm)
+
+  const options = `--deploy-options=--region eu-west-1 --stack Copy --commit ${commit}`
+  assertShape(t, await listCommands(), [
+    `ran deploy restore-volume with off: s3://old --until now --data ${instance.home}/data --replicas 3 ${options}`,
+    /^ran deploy units with off: /,
+  ])
+  assertShape(t, await listCommands(), [/^ran deploy units /], 'a reboot')
+})
+
+t.test('a failed restore fails the deployment, and so does an installer that would ignore it', async t => {
+  const instance = await createInstance(t)
+  const context = { restoreFrom: 's3://old' }
+  const failing = instance.commit('get_region() { :; }; bazaar() { echo "no backups"; false; }')
+  assertShape(t, (await instance.boot(failing, { context })).signal, { Reason: 'step backups failed: no backups' })
+
+  const old = instance.commit('', 'backups.sh')
+  assertShape(t, (await instance.boot(old, { context })).signal, {
+    Reason: "step code failed: this commit can't restore",
+  })
+})
 
 t.test("a boot runs the commit's own installer, and signals success", async t => {
   const instance = await createInstance(t)

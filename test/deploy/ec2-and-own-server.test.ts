@@ -18,7 +18,7 @@ async function testDeployments(image: BaseImage): Promise<void> {
   // A soak checks the instance's speed goals, so there the deployments take turns.
   t.jobs = isSoak ? 1 : 2
 
-  t.test('deploying to an EC2 instance', { skip: (await getWalkthroughSkipReason()) ?? false }, t =>
+  t.test('deploying to an EC2 instance', { skip: (await getWalkthroughSkipReason()) ?? s3SkipReason }, t =>
     testEc2Instance(t, image, createTempDirectory({ parent: directory, prefix: 'instance-' })),
   )
 

@@ -6,15 +6,16 @@ import type { Test } from 'tap'
 import { assertShape } from '../support/assert-shape.ts'
 import type { BaseImage } from '../support/deploy/base-image.ts'
 import { crashCaddy, followCaddyAdvice } from '../support/deploy/crash-caddy.ts'
-import { mockAwsUrl, privateRepositoryUrl } from '../support/deploy/mock-aws-config.ts'
+import { mockAwsUrl, privateRepositoryUrl, stackBucket } from '../support/deploy/mock-aws-config.ts'
 import { MockEc2Instance, signalUrl } from '../support/deploy/mock-ec2-instance.ts'
 import { TestRepository } from '../support/deploy/repository.ts'
 import { extractUserData, signInCode, synthesizeTemplate } from '../support/deploy/template.ts'
 import { repoRoot } from '../support/exec.ts'
-import { S3Server, s3SkipReason } from '../support/s3-server.ts'
+import { S3Server } from '../support/s3-server.ts'
 import { isSoak, skipUnlessSoak } from '../support/soak.ts'
 import { waitFor } from '../support/wait.ts'
 import { AwsWalkthrough, trialStack } from './aws-walkthrough.ts'
+import { emptyBucket, InstanceBackups } from './instance-backups.ts'
 import {
   testArchiving,
   testCommands,
@@ -68,9 +69,15 @@ export async function testEc2Instance(t: Test, image: BaseImage, directory: stri
   const cdkOutput = join(directory, 'cdk.out')
   const https: Record<string, string> = image.hasCaddy ? { domain, orders: 'open' } : {}
 
+  const s3 = await S3Server.start(instance.networkPrefix)
+  t.teardown(() => s3.stop())
+
   const defaults = { repository: 'file:///srv/bazaar', registry: mockAwsUrl, adminToken: 'owner' }
-  const getUserData = async (commit: string, context: Record<string, string> = {}) =>
-    extractUserData(await synthesizeTemplate({ ...defaults, commit, ...context }, cdkOutput), signalUrl + commit)
+  const getUserData = async (commit: string, context: Record<string, string> = {}) => {
+    const template = await synthesizeTemplate({ ...defaults, commit, ...context }, cdkOutput)
+    const userData = extractUserData(template, signalUrl + commit)
+    return userData.replace(' AWS_ENDPOINT_URL=', ` AWS_ENDPOINT_URL_S3=${s3.endpoint}$&`)
+  }
 
   const walkthrough = await AwsWalkthrough.start(t, instance, repository, {
     ...defaults,
@@ -113,6 +120,10 @@ export async function testEc2Instance(t: Test, image: BaseImage, directory: stri
   let sessionToken = ''
   const requestAsDeployer = async (path: string, ...args: string[]) =>
     JSON.parse(await curl('-H', `authorization: Bearer ${sessionToken}`, ...args, shopUrl + path))
+
+  const backups = new InstanceBackups(instance, s3, async (path, ...args) =>
+    JSON.parse(await curl('--fail-with-body', '-H', `authorization: Bearer ${secrets.owner}`, ...args, shopUrl + path)),
+  )
 
   const placedOrders: Order[] = []
   const fetchPlacedOrders = () => Promise.all(placedOrders.map(({ number }) => getOrder(number)))
@@ -305,35 +316,48 @@ export async function testEc2Instance(t: Test, image: BaseImage, directory: stri
   })
 
   let secondCommit = ''
-  await step('deploying another commit to the same instance keeps every order and turns on HTTPS', async t => {
-    secondCommit = await repository.appendAndCommit('README.md', '\n')
-    const userData = await getUserData(secondCommit, withKey(privateRepositoryUrl, 'token'))
+  await step(
+    'deploying another commit to the same instance keeps every order, and turns on HTTPS and backups',
+    async t => {
+      secondCommit = await repository.appendAndCommit('README.md', '\n')
+      const userData = await getUserData(secondCommit, { ...withKey(privateRepositoryUrl, 'token'), backups: 'on' })
 
-    await instance.stop()
-    t.hasStrict(await instance.boot(userData), successSignal(secondCommit))
-    t.match(await getUnitProperty('order-1', 'ExecStart'), new RegExp(`/opt/bazaar/builds/${secondCommit}/`))
-    t.equal(await findFilesContaining(secrets.token), '', 'no file contains the repository token')
-    await waitForLogFormatUnlock()
+      // The timer has to find the domain, and to trust Caddy's own certificate authority.
+      await instance.exec(
+        'sh',
+        '-c',
+        String.raw`echo '127.0.0.1 ${domain}' >>/etc/hosts
+      printf '[Service]\nEnvironment=NODE_EXTRA_CA_CERTS=/etc/authority.crt\n' |
+        install -D -m 644 /dev/stdin /etc/systemd/system/bazaar-health.service.d/authority.conf`,
+      )
 
-    if (image.hasCaddy) {
-      await switchToHttps()
-      await checkPlainHttp(t)
-      t.match(await getUnitProperty('frontend-1', 'Environment'), `BAZAAR_PUBLIC_URL=${shopUrl} `)
-    } else {
-      t.pass('HTTPS', { skip: 'needs a Caddy package' })
-    }
+      await instance.stop()
+      t.hasStrict(await instance.boot(userData), successSignal(secondCommit))
+      t.match(await getUnitProperty('order-1', 'ExecStart'), new RegExp(`/opt/bazaar/builds/${secondCommit}/`))
+      t.equal(await findFilesContaining(secrets.token), '', 'no file contains the repository token')
+      await waitForLogFormatUnlock()
 
-    t.hasStrict(await signIn(), usedLinkError, 'the link stays used after the reboots')
-    t.hasStrict(await requestAsDeployer('/sessions'), { data: [{ name: null }] }, 'the deployer stays signed in')
-    t.strictSame(await fetchPlacedOrders(), placedOrders)
-    placedOrders.push(await placeOrder())
-  })
+      if (image.hasCaddy) {
+        await switchToHttps()
+        await checkPlainHttp(t)
+        t.match(await getUnitProperty('frontend-1', 'Environment'), `BAZAAR_PUBLIC_URL=${shopUrl} `)
+      } else {
+        t.pass('HTTPS', { skip: 'needs a Caddy package' })
+      }
+
+      t.hasStrict(await signIn(), usedLinkError, 'the link stays used after the reboots')
+      t.hasStrict(await requestAsDeployer('/sessions'), { data: [{ name: null }] }, 'the deployer stays signed in')
+      t.strictSame(await fetchPlacedOrders(), placedOrders)
+      placedOrders.push(await placeOrder())
+    },
+  )
 
   /** Sends all later requests over HTTPS, trusting Caddy's own certificate authority. */
   async function switchToHttps(): Promise<void> {
     const caFile = join(directory, 'authority.crt')
     const caFileOnInstance = '/var/lib/caddy/.local/share/caddy/pki/authorities/local/root.crt'
     writeFileSync(caFile, await instance.exec('cat', caFileOnInstance))
+    await instance.exec('install', '-m', '644', caFileOnInstance, '/etc/authority.crt')
 
     tlsArgs = ['--cacert', caFile, '--resolve', `${domain}:443:127.0.0.1`, '--resolve', `${domain}:80:127.0.0.1`]
     shopUrl = `https://${domain}`
@@ -353,6 +377,9 @@ export async function testEc2Instance(t: Test, image: BaseImage, directory: stri
     const output = await instance.execInNetwork(process.execPath, bazaar, 'deploy', 'check', '--url', httpUrl)
     t.match(output, /^ready, with \d+ products$/m, '`deploy check` still works over plain HTTP')
   }
+
+  await step('the shop backs up with its role, and the timer reports that', t => backups.testHealthyShop(t))
+  await step('the reports turn bad while the shop is down or the bucket fails', t => backups.testFailures(t))
 
   await step("a killed Caddy is restarted, though its unit isn't enabled", async t => {
     if (!image.hasCaddy) return void t.pass('Caddy', { skip: 'needs a Caddy package' })
@@ -392,16 +419,7 @@ export async function testEc2Instance(t: Test, image: BaseImage, directory: stri
   })
 
   await step('a bucket from the admin gets a backup, which restores as the guide describes', async t => {
-    if (s3SkipReason) return void t.pass('backups', { skip: s3SkipReason })
-
-    const s3 = await S3Server.start(instance.networkPrefix)
-    t.teardown(() => s3.stop())
-
-    // The admin accepts an endpoint on a private network only if the shop's environment names it.
-    await instance.exec('systemctl', 'set-environment', `AWS_ENDPOINT_URL_S3=${s3.endpoint}`)
-    await instance.exec('systemctl', 'restart', 'bazaar-frontend-1')
-    await waitUntilReady()
-
+    // The admin accepts this endpoint on a private network, because the frontend's unit names it.
     const bucket = JSON.stringify({ ...s3.settings, prefix: 'shop' })
     await waitFor('the bucket is saved', async () => {
       const { error } = await requestAsDeployer('/backups/destination', '-X', 'PUT', '-d', bucket)
@@ -409,12 +427,12 @@ export async function testEc2Instance(t: Test, image: BaseImage, directory: stri
       return error === undefined
     })
     const destination = await waitFor('the first backup has ended', async () => {
-      const [status] = (await requestAsDeployer('/backups')).data.destinations
+      const status = (await requestAsDeployer('/backups')).data.destinations.find(({ source }) => source === 'admin')
       return (status.lastSuccessAt ?? status.lastError) !== null && status
     })
     assertShape(t, destination, { lastError: null, backups: { length: 1 } })
 
-    const commands = readGuideCommands('Restore from S3')
+    const commands = readGuideCommands('Restore from another provider')
     const variables = Object.entries(s3.env).map(([name, value]) => `${name}=${value}`)
     await instance.exec('rm', '/var/lib/bazaar/sessions.json')
     await instance.exec('env', ...variables, 'sh', '-ec', commands.replace('BUCKET/PREFIX', `${s3.bucket}/shop`))
@@ -422,6 +440,29 @@ export async function testEc2Instance(t: Test, image: BaseImage, directory: stri
     await waitUntilReady()
     t.strictSame(await fetchPlacedOrders(), placedOrders)
     t.hasStrict(await signIn(), usedLinkError, 'the link stays used after the restore')
+    placedOrders.push(await placeOrder())
+  })
+
+  const getRestoreUserData = (bucket: string) =>
+    getUserData(secondCommit, { ...https, backups: 'on', restoreFrom: `s3://${bucket}` })
+
+  await step('after a lost volume, a restore from an empty bucket fails the installation', async t => {
+    await backups.waitUntilCurrent()
+    await instance.loseVolume()
+
+    const command = `bazaar deploy restore s3://${emptyBucket} --region us-east-1 --stack Bazaar --commit ${secondCommit}`
+    const reason = new RegExp(`^step backups failed: .*no nightly backups in s3://${emptyBucket}.*\n  ${command}$`, 's')
+    assertShape(t, await instance.boot(await getRestoreUserData(emptyBucket)), failureSignal(reason))
+    t.equal(await instance.exec('sh', '-c', 'findmnt --noheadings /var/lib/bazaar; pgrep -u bazaar || true'), '')
+  })
+
+  await step("a new volume gets every order from the stack's bucket, and is paused until it's confirmed", async t => {
+    await instance.stop()
+    t.hasStrict(await instance.boot(await getRestoreUserData(stackBucket)), successSignal(secondCommit))
+    await waitUntilReady()
+    t.strictSame(await fetchPlacedOrders(), placedOrders)
+    t.equal(await instance.exec('find', '/var/lib/bazaar', '!', '-user', 'bazaar'), '')
+    await backups.testPausedShop(t)
     placedOrders.push(await placeOrder())
   })
 

@@ -33,7 +33,7 @@ t.test('upgrading an EC2 instance from the latest release', { skip }, async t =>
   const latestCommit = await repository.head()
 
   const getUserData = async (commit: string, appDirectory?: string) => {
-    const context = { repository: 'file:///srv/bazaar', commit, registry: mockAwsUrl }
+    const context = { repository: 'file:///srv/bazaar', commit, registry: mockAwsUrl, backups: 'on' }
     const template = await synthesizeTemplate(context, join(directory, 'cdk.out'), appDirectory)
     return extractUserData(template, signalUrl + commit)
   }
@@ -70,6 +70,14 @@ t.test('upgrading an EC2 instance from the latest release', { skip }, async t =>
 
   await step('a rollback to the older user data keeps the orders, and needs no repository', async t => {
     await repository.whileUnreachable(() => checkBoot(t, oldUserData, latestCommit))
+
+    const token = (await instance.exec('cat', '/var/lib/bazaar/admin-token')).trim()
+    const { destinations } = await request('/backups', '-H', `authorization: Bearer ${token}`)
+    t.strictSame(destinations, [], "the older release doesn't try the stack's bucket")
+    const getTimerState = () =>
+      instance.exec('systemctl', 'show', '--value', '-p', 'ActiveState', 'bazaar-health.timer')
+    await waitFor('the reports have ended', async () => (await getTimerState()) === 'inactive\n')
+
     await checkBoot(t, await getUserData(newCommit), newCommit)
   })
 

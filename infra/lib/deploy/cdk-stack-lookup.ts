@@ -97,20 +97,22 @@ export async function resolveStack(
 }
 
 async function resolveInAccount(requested: StackSettings, aws: AwsClient, checksType: boolean): Promise<ResolvedStack> {
-  const { mergePreviousDeployment } = await import('./previous-deployment.ts')
+  const { describeFailedVolume, mergePreviousDeployment } = await import('./previous-deployment.ts')
+  const { resolveBackupSupport } = await import('./preflight.ts')
   const { checkInstanceTypeForCdk } = await import('./instance-types.ts')
   const { stackName, environment } = requested
 
-  const settings = await mergePreviousDeployment(requested, aws)
+  const settings = await resolveBackupSupport(aws, await mergePreviousDeployment(requested, aws))
   const previous = parseSignInDigest((await aws.getStackOutputs(stackName)).SignInDigest)
   const instance = await aws.findInstance(stackName)
   const target = { name: `${environment?.account}/${aws.region}`, previous, hasInstance: instance !== null }
 
   const zone = instance?.zone ?? settings.dataVolume?.zone
   const needsCheck = checksType && instance?.type !== settings.instanceType
-  const warning = needsCheck ? await checkInstanceTypeForCdk(aws, settings, zone) : null
+  const typeWarning = needsCheck ? await checkInstanceTypeForCdk(aws, settings, zone) : null
+  const volumeProblem = await describeFailedVolume(aws, stackName)
 
-  return { settings, target, warning }
+  return { settings, target, warning: volumeProblem === null ? typeWarning : `warning: ${volumeProblem}` }
 }
 
 function resolveWithoutAccess(settings: StackSettings, cause: Error): ResolvedStack {

@@ -1,13 +1,16 @@
 import { printSignInLink } from '../sign-in-messages.ts'
+import { printBackupStatus } from './backup-status.ts'
 import { runBazaar } from './cdk.ts'
 import { type Deployment, getStackPlace, requireInstance } from './deployment.ts'
 import { DeployError } from './error.ts'
+import { describeFailedVolume } from './previous-deployment.ts'
 import { describeFailure, fetchFromShop, fetchRemoteClusterStatus, type RemoteProcessStatus } from './shop-api.ts'
 
 export async function printDeploymentStatus(deployment: Deployment): Promise<number> {
   const volumes = await deployment.aws.listDataVolumes(deployment.settings.stackName)
   for (const { id, state, sizeGiB, zone } of volumes) console.log(`volume   ${id} ${state}, ${sizeGiB} GiB in ${zone}`)
   await printSnapshots(deployment)
+  await printBackups(deployment)
 
   const instance = await requireInstance(deployment)
   const { id, state, type, zone, imageId, launchTime, commit } = instance
@@ -38,6 +41,19 @@ async function printSnapshots({ aws, settings }: Deployment): Promise<void> {
     for (const { id, state, time } of snapshots) console.log(`snapshot ${id} ${state}, from ${time}`)
   } catch (error) {
     console.log(`snapshot unknown: ${(error as Error).message}`)
+  }
+}
+
+/** A stack that is being updated has no readable outputs. */
+async function printBackups({ aws, settings: { stackName } }: Deployment): Promise<void> {
+  try {
+    const outputs = await aws.getStackOutputs(stackName)
+    if (outputs.Url !== undefined) await printBackupStatus(aws, outputs)
+
+    const volumeProblem = await describeFailedVolume(aws, stackName)
+    if (volumeProblem !== null) console.log(`warning: ${volumeProblem}`)
+  } catch (error) {
+    console.log(`backups  unknown: ${(error as Error).message}`)
   }
 }
 

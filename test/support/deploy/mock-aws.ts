@@ -1,6 +1,6 @@
 // Mocks the services that an EC2 instance talks to, all on one loopback port: the instance metadata service, the npm
-// registry, Parameter Store, a private git host, and CloudFormation's signal URL. It prints each signal as a line of
-// JSON, and exits when its standard input closes. Run it in its own network namespace:
+// registry, Parameter Store, CloudWatch, a private git host, and CloudFormation's signal URL. It prints each signal as
+// a line of JSON, and exits when its standard input closes. Run it in its own network namespace:
 //
 // unshare --net node mock-aws.ts USER_DATA_FILE ARCHIVES_DIR PARAMETERS_FILE REPOSITORY
 import { execFileSync, spawn } from 'node:child_process'
@@ -8,7 +8,7 @@ import { readFileSync } from 'node:fs'
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import { dirname, join } from 'node:path'
 import { buffer, text } from 'node:stream/consumers'
-import { instanceId, mockAwsPort } from './mock-aws-config.ts'
+import { instanceId, mockAwsPort, roleKey } from './mock-aws-config.ts'
 
 const [userDataFile = '', archivesDirectory = '', parametersFile = '', repository = ''] = process.argv.slice(2)
 
@@ -22,10 +22,13 @@ const metadata: Record<string, string> = {
   'placement/availability-zone': 'us-east-1a',
   'placement/region': 'us-east-1',
   'iam/security-credentials/': 'LabRole',
-  'iam/security-credentials/LabRole': '{"AccessKeyId": "id", "SecretAccessKey": "secret", "Token": "session"}',
+  'iam/security-credentials/LabRole': JSON.stringify({ ...roleKey, Token: 'session', Expiration: '2100-01-01' }),
 }
 
 const parameters = JSON.parse(readFileSync(parametersFile, 'utf8')) as Record<string, string>
+
+/** The last request to CloudWatch, which `GET /last-report` returns. */
+let lastReport = 'null'
 
 async function handleRequest(request: IncomingMessage, response: ServerResponse): Promise<void> {
   const path = request.url ?? '/'
@@ -34,6 +37,11 @@ async function handleRequest(request: IncomingMessage, response: ServerResponse)
     response.end()
   } else if (path === '/latest/api/token') {
     response.setHeader('x-aws-ec2-metadata-token-ttl-seconds', '21600').end('token')
+  } else if (String(request.headers['x-amz-target']).endsWith('.PutMetricData')) {
+    lastReport = await text(request)
+    response.end('{}')
+  } else if (path === '/last-report') {
+    response.end(lastReport)
   } else if (request.method === 'POST' && path === '/') {
     const { Name } = JSON.parse(await text(request)) as { Name: string }
     response.end(JSON.stringify({ Parameter: { Value: parameters[Name] } }))

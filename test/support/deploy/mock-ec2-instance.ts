@@ -107,6 +107,22 @@ export class MockEc2Instance {
     await this.#createDisks()
   }
 
+  /** Shuts down, and wipes the data volume. The root disk forgets its deployments, but keeps the builds to save time. */
+  async loseVolume(): Promise<void> {
+    const units = '/etc/systemd/system'
+    await this.exec('systemctl', 'disable', '--quiet', 'bazaar.target')
+    await this.exec(
+      'sh',
+      '-c',
+      `rm -f ${units}/bazaar*.target ${units}/bazaar*.timer ${units}/bazaar*.service /opt/bazaar/builds/*/.succeeded; sed -i /bazaar-data/d /etc/fstab`,
+    )
+    await this.stop()
+
+    await this.disk.detach()
+    rmSync(this.#path('data.img'))
+    this.#disk = await DataDisk.create(this.#path('data.img'))
+  }
+
   /** Boots with this user data and waits for the signal. If none comes, the error includes the console's last lines. */
   async boot(userData: string): Promise<CloudFormationSignal> {
     writeFileSync(this.#path('user-data'), userData)

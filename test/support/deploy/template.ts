@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto'
 import { readFileSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { isExecutable, repoRoot, run } from '../exec.ts'
-import { mockAwsUrl } from './mock-aws-config.ts'
+import { mockAwsUrl, stackBucket } from './mock-aws-config.ts'
 
 const infraDirectory = join(repoRoot, 'infra')
 const cdk = join(infraDirectory, 'node_modules/.bin/cdk')
@@ -59,14 +59,15 @@ export function extractUserData({ Resources }: Template, signalUrl: string): str
 
   const { UserData } = Properties as { UserData: { 'Fn::Base64': { 'Fn::Join': [string, unknown[]] } } }
   const [separator, parts] = UserData['Fn::Base64']['Fn::Join']
-  const script = parts.map(part => (typeof part === 'string' ? part : signalUrl)).join(separator)
+  const resolve = ({ Ref }: { Ref: string }) => (Resources[Ref].Type === 'AWS::S3::Bucket' ? stackBucket : signalUrl)
+  const script = parts.map(part => (typeof part === 'string' ? part : resolve(part))).join(separator)
 
   return useMockAws(script, mockAwsUrl)
 }
 
-/** Replaces the URLs of the metadata service and Parameter Store. Older releases use the lowercase names. */
+/** Replaces the URLs of AWS's services. Older releases use the lowercase names. */
 export function useMockAws(userData: string, url: string): string {
   const awsUrls = /(METADATA_URL|metadata)=\S+ (SSM_URL|parameter_store)=\S+/
   if (!awsUrls.test(userData)) throw new Error("can't find the AWS URLs in the user data")
-  return userData.replace(awsUrls, `$1=${url} $2=${url}`)
+  return userData.replace(awsUrls, `$1=${url} $2=${url} AWS_ENDPOINT_URL=${url}`)
 }
