@@ -65,7 +65,10 @@ async function goBack({ time, numbers, stock }: State & { time: string }): Promi
   const output = await runRestore(() => shop.runDocCommands(guide, '2. Go back to a time', replacements))
 
   t.strictSame(await readState(), { numbers, stock }, `going back to ${time}`)
-  t.match(output, `left out the later changes, with ${new Set(before.numbers).difference(new Set(numbers)).size} order`)
+  t.match(
+    output,
+    `left out the later changes, which include ${new Set(before.numbers).difference(new Set(numbers)).size} order`,
+  )
   return /bazaar (restore .*)/.exec(output)[1].split(' ')
 }
 
@@ -130,7 +133,7 @@ t.test('a random time in each of the last seven days is restored, and an expired
     const trial = new TestShop(null, { environment })
     const { status, stderr } = await trial.run('restore', directory, '--until', time)
 
-    if (day === 1) t.match(stderr, /no change file covers that time/)
+    if (day === 1) t.match(stderr, /no change file covers/)
     else t.strictSame([status, stderr, readRestoredState(trial)], [0, '', { numbers, stock }], time)
   }
 })

@@ -75,7 +75,7 @@ t.test(
     }
 
     const output = await restoreInto('rewound', url, '--until', beforeErasure)
-    t.match(output, /restored 2 orders.*\nleft out the later changes, with 1 order\n/)
+    t.match(output, /restored 2 orders.*\nleft out the later changes, which include 1 order\n/)
 
     const undo = /restore (.*) --database NEW_EMPTY_DATABASE_URL/.exec(output)[1].split(' ')
     t.match(await restoreInto('restored', ...undo), 'restored 3 orders')

@@ -40,7 +40,7 @@ t.test('a record that changed on both sides of the time is as at the end of the 
   await restoreAt(shop, 3)
   t.strictSame(shop.readBody('store/image/Tux'), { version: 2 })
   t.equal(shop.readLog().records.get('store/image/Mug'), undefined)
-  t.match(shop.output, /warning: .* are as of 2020-01-01T00:05:00.000Z: store\/image\/Tux, store\/image\/Mug\n/)
+  t.match(shop.output, /warning: .* restored as of 2020-01-01T00:05:00.000Z: store\/image\/Tux, store\/image\/Mug\n/)
 })
 
 t.test('who may order is as at the time, and not as at the end of its file', async t => {
@@ -67,8 +67,8 @@ t.test('a time before the first backup is refused, with that backup as the choic
   shop.sendOrders(2)
 
   for (const [minute, problem] of [
-    [-1, 'no backup from before that time'],
-    [0.01, 'finished after that time'],
+    [-1, 'no backup from before'],
+    [0.01, 'was finished after'],
   ]) {
     const { message, choices } = await tryChoicesAt(shop, minute)
     t.match(message, problem)
@@ -91,7 +91,7 @@ t.test('a time without a change file is restored only if the next backup shows t
 
   shop.saveBody(10, 'store/settings', {})
   await shop.backUp(12)
-  t.match((await tryChoicesAt(shop, 11)).message, 'no change file covers that time')
+  t.match((await tryChoicesAt(shop, 11)).message, 'no change file covers')
 })
 
 t.test("a time is refused if the next backup can't show that nothing changed", async t => {
@@ -118,7 +118,7 @@ t.test("--replace refuses a time whose orders the shop hasn't sent", async t => 
   shop.sell(4)
   shop.install()
 
-  await t.rejects(shop.runFrom(shop.root, '--replace', ...untilMinute(5)), { message: /hasn't sent.*00:02:00.000Z$/s })
+  await t.rejects(shop.runFrom(shop.root, '--replace', ...untilMinute(5)), { message: /hasn't sent.*00:02:00.000Z\n/s })
   t.strictSame(shop.listOrders(), ['1', '2', '4'])
 
   await shop.runFrom(shop.root, '--replace', ...untilMinute(3))
@@ -145,7 +145,7 @@ for (const [name, sendAhead] of Object.entries({
     t.strictSame(await restoreAt(shop, 13), ['1', '2', '3', '10', '12'])
 
     const { message, choices } = await tryChoicesAt(shop, 5)
-    t.match(message, "the shop's clock was ahead")
+    t.match(message, "the shop's clock was set back")
     t.strictSame(choices[0], ['1', '2'])
     t.strictSame(choices[1].slice(0, 4), ['1', '2', '3', '10'])
   })
@@ -162,14 +162,70 @@ t.test('a time is refused while the only later changes are in the future', async
   ])
 })
 
-t.test("a clock that was years behind for a moment doesn't bring in later orders", async t => {
+for (const [name, minute] of Object.entries({ years: -1e6, hours: -200 })) {
+  t.test(`a clock that was ${name} behind for a moment doesn't bring in later orders`, async t => {
+    const shop = await ShopWithChanges.create()
+    shop.sendOrders(2)
+    shop.sell(4)
+    shop.addOrder(5, { at: atMinute(minute) })
+    shop.send(minute)
+    shop.sendOrders(6)
+
+    t.strictSame((await tryChoicesAt(shop, 3)).choices, [
+      ['1', '2'],
+      ['1', '2', '4', '5'],
+    ])
+    t.strictSame(await restoreAt(shop, 6), ['1', '2', '4', '5', '6'])
+  })
+}
+
+t.test('a correction that the owner has confirmed counts, even if the clock was ahead for long', async t => {
+  const shop = await ShopWithChanges.create()
+  shop.sendOrders(100, 200)
+  shop.events.push({ type: 'clock', at: atMinute(50), key: 'a' })
+  shop.sell(60, 300)
+  shop.send(300)
+
+  t.strictSame(await restoreAt(shop, 150), ['1', '100', '200', '60'])
+})
+
+t.test('a named backup is refused for a time at which the shop had a later one', async t => {
+  const shop = await ShopWithChanges.create()
+  const first = join(shop.root, shop.backup)
+  shop.sendOrders(2)
+  await shop.backUp(3)
+  shop.sendOrders(4, 7)
+
+  t.strictSame((await shop.tryChoices(first, ...untilMinute(6))).choices, [['1', '2', '4']])
+})
+
+t.test('a time is refused if its backup has expired, and the shop has gone back since', async t => {
   const shop = await ShopWithChanges.create()
   shop.sendOrders(2)
-  shop.sell(4)
-  shop.addOrder(5, { at: Date.UTC(2010, 0, 1) })
-  shop.send(-1e6)
-  shop.sendOrders(6)
+  const expired = await shop.backUp(3)
+  rmSync(dirname(shop.sendOrders(4)[0]), { recursive: true })
+  rmSync(expired)
+  shop.events.splice(3)
+  await shop.backUp(9)
 
-  t.strictSame(await restoreAt(shop, 3), ['1', '2'])
-  t.strictSame(await shop.restoreOrders(join(shop.root, shop.backup), ...untilMinute(6)), ['1', '2', '4', '5', '6'])
+  t.match((await tryChoicesAt(shop, 5)).message, 'no change file covers')
+})
+
+t.test('--replace refuses a time after the shop has gone back, until it has stored that history', async t => {
+  const shop = await ShopWithChanges.create()
+  shop.sendOrders(2, 3)
+  shop.events.splice(3)
+  shop.sell(1101)
+  shop.install()
+
+  await t.rejects(shop.runFrom(shop.root, '--replace', ...untilMinute(1200)), { message: /hasn't sent/ })
+  t.strictSame(shop.listOrders(), ['1', '1101'])
+})
+
+t.test("a time before the shop's first backup doesn't choose another shop", async t => {
+  const shop = await ShopWithChanges.create()
+  shop.trailer = { madeAt: Date.UTC(2019, 0, 1) }
+  await shop.writeBackup('bazaar-bbbbbbbbbbbb-000001-20190101T000000Z.jsonl')
+
+  await t.rejects(restoreAt(shop, -1), { message: /has backups of 2 shops/ })
 })

@@ -1,9 +1,11 @@
-import { dayMs, decodeLogLine, LineCursor, type LogEntry } from '@bazaar/contract'
+import { decodeLogLine, LineCursor, type LogEntry, minClockJumpMs } from '@bazaar/contract'
 import type { LogMark } from '../format/backup-log.ts'
-import type { ChangeFile } from './change-names.ts'
 
-/** A shop whose clock is set back by much more than this makes a new backup, and sends no more changes to the old one. */
-const maxClockCorrectionMs = dayMs
+/** The last entry of a backup or change file, and when that file was made. */
+export interface FileEnd {
+  readonly end: LogMark
+  readonly madeAt: number
+}
 
 /**
  * Finds the entry at which `--until` stops a run: the last one that isn't later than that time. A clock that ran ahead
@@ -13,48 +15,52 @@ export class StopFinder {
   /** The last entry to restore, and its time. Both are those of the backup until a change is early enough. */
   stop: LogMark
   stoppedAt: number
-  /** The time of what follows `stop`, or null if nothing does. */
-  nextTime: number | null = null
-  /** The lowest time after `stop` that is later than `--until`. It's below `nextTime` if the clock was set back. */
-  lowestLaterTime = Number.POSITIVE_INFINITY
+  /** The times of the changes that are left out, or null if there are none. */
+  leftOut: { readonly first: number; lowest: number; highest: number } | null = null
+  /** Whether one of those changes is dated before `stoppedAt`. It's then unknown which of the two clocks was right. */
+  isAmbiguous = false
   readonly #until: number
-  readonly #earliestPlausibleTime: number
 
-  constructor(backup: { readonly end: LogMark; readonly madeAt: number }, until: number) {
+  constructor(backup: FileEnd, until: number) {
     this.stop = backup.end
     this.stoppedAt = backup.madeAt
     this.#until = until
-    this.#earliestPlausibleTime = backup.madeAt > until ? 0 : backup.madeAt - maxClockCorrectionMs
   }
 
   /** Call this with each file of the run, in order. */
-  addFile({ madeAt, end }: ChangeFile, lines: Buffer): void {
+  addFile({ madeAt, end }: FileEnd, lines: Buffer): void {
     // The entries' own times matter only if the file's time doesn't include them all.
-    if (madeAt > this.#until || madeAt < this.#earliestPlausibleTime) {
+    if (madeAt > this.#until || madeAt < this.stoppedAt) {
       for (const line = new LineCursor(lines); line.next();) {
-        const time = line.verify() ? getEntryTime(decodeLogLine(line.text)) : undefined
-        if (time !== undefined) this.#add(time, { index: line.index, checksum: line.crc })
+        if (line.verify()) this.#addEntry(decodeLogLine(line.text), line.crc)
       }
     }
 
     this.#add(madeAt, end)
   }
 
-  #add(time: number, mark: LogMark): void {
-    if (this.#isEarly(time)) {
-      this.stop = mark
-      this.stoppedAt = time
-      this.nextTime = null
-      this.lowestLaterTime = Number.POSITIVE_INFINITY
-    } else if (time > this.#until) {
-      this.nextTime ??= time
-      this.lowestLaterTime = Math.min(this.lowestLaterTime, time)
-    }
+  #addEntry(entry: LogEntry, checksum: number): void {
+    const time = getEntryTime(entry)
+    if (time !== undefined) this.#add(time, { index: entry.index, checksum }, entry.type === 'clock')
   }
 
-  /** A server that boots with its clock far behind must not make the later changes before that count as early. */
-  #isEarly(time: number): boolean {
-    return time <= this.#until && (this.nextTime === null || time >= this.#earliestPlausibleTime)
+  /** @param isConfirmed whether the owner has confirmed that this time is correct */
+  #add(time: number, mark: LogMark, isConfirmed = false): void {
+    if (time > this.#until) {
+      this.leftOut ??= { first: time, lowest: time, highest: time }
+      this.leftOut.lowest = Math.min(this.leftOut.lowest, time)
+      if (!this.isAmbiguous) this.leftOut.highest = Math.max(this.leftOut.highest, time)
+      return
+    }
+
+    // A clock that is corrected doesn't go back before its last correct time, but a server that boots may be far behind.
+    const hasCorrectStop = this.stoppedAt <= this.#until
+    this.isAmbiguous = this.leftOut !== null && hasCorrectStop && !isConfirmed && time < this.stoppedAt - minClockJumpMs
+    if (this.isAmbiguous) return
+
+    this.stop = mark
+    this.stoppedAt = time
+    this.leftOut = null
   }
 }
 

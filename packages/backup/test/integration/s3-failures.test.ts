@@ -154,6 +154,17 @@ t.test('a download that is cut off five times fails', async t => {
   t.equal(mock.requests.length, 5)
 })
 
+t.test('a download that is cut off often, but gets further each time, goes on', async t => {
+  const mebibyte = 2 ** 20
+  const mock = await startMock(t, ({ headers: { range = 'bytes=0-' } }, response) => {
+    const remaining = 12 * mebibyte - Number(/\d+/.exec(range)[0])
+    response.writeHead(206, { 'content-length': remaining, 'content-range': range })
+    response.write(Buffer.alloc(Math.min(remaining, 2 * mebibyte)), () => response.socket.end())
+  })
+
+  t.equal((await buffer((await mock.open()).get('file'))).length, 12 * mebibyte)
+})
+
 for (const knowsRanges of [true, false]) {
   t.test(
     `a download that is cut off goes on, from a server that ${knowsRanges ? 'knows' : 'ignores'} ranges`,

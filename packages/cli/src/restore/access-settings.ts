@@ -23,7 +23,7 @@ export async function restoreAccessSettings(
   const tokenFile = tokenFilePath(dataDirectory)
   if (access?.tokens !== undefined && !pathExists(tokenFile)) {
     await writeFileAtomic(tokenFile, gunzipSync(Buffer.from(access.tokens, 'base64')))
-    messages.push('tokens were restored as of the backup, including any removed since')
+    messages.push('tokens were restored as of the backup; check that none was removed since')
   }
 
   return messages

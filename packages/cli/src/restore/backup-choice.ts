@@ -1,16 +1,10 @@
 /** Chooses the backup in a destination from which a restore starts, and asks the user if several could be meant. */
-import {
-  type BackupDestination,
-  ChangeFolder,
-  getChangeFolderName,
-  parseStoredBackup,
-  type StoredBackup,
-} from '@bazaar/backup'
+import { type BackupDestination, ChangeFolder, type StoredBackup } from '@bazaar/backup'
 import { minClockJumpMs } from '@bazaar/contract'
 import { alignLeft, CommandLineError, formatCount, formatTextTable, promptUser } from '@bazaar/terminal'
 import { findNewestCandidates, findPreviousBackup, listLaterBackups } from './backup-order.ts'
-import { findLatestChanges } from './restore-changes.ts'
-import { createChoiceError, formatArguments, formatBackupDate, formatTime } from './restore-place.ts'
+import { findLatestChanges, listMissingBackups } from './restore-changes.ts'
+import { ChoiceError, createChoiceError, formatArguments, formatBackupDate, formatTime } from './restore-place.ts'
 import { describeReach, formatSize } from './restore-points.ts'
 
 export interface BackupChoice {
@@ -35,12 +29,15 @@ export async function chooseBackup(
     candidates.push(...(misdated === null ? newest : [misdated]))
   }
 
+  const oldest = shopIds.flatMap(shopId => backups.findLast(backup => backup.shopId === shopId) ?? [])
   const [first] = candidates
   if (first === undefined) {
-    const oldest = shopIds.flatMap(shopId => backups.findLast(backup => backup.shopId === shopId) ?? [])
     const choices = oldest.map(({ name }) => formatArguments(destination, name))
-    throw createChoiceError(`${destination.describe()} has no backup from before that time`, choices)
+    throw createChoiceError(`${destination.describe()} has no backup from before ${formatTime(until)}`, choices)
   }
+
+  // A shop whose backups are all later may still be the one that the user means.
+  candidates.push(...oldest.filter(({ shopId }) => !candidates.some(candidate => candidate.shopId === shopId)))
 
   const rival =
     candidates.length === 1 && early.includes(first) ? await findRival(destination, early, first, until) : null
@@ -50,11 +47,18 @@ export async function chooseBackup(
   const chosen = isChosenByUser ? await askUser(destination, backups, candidates, until) : first
 
   const folder = await findLatestChanges(destination, backups, chosen, until)
-  await assertNoBackupIsMissing(destination, backups, chosen, { folder, until })
+
+  // The changes of a later backup that is gone can't be restored, and the user has to accept that.
+  const missing = (await listMissingBackups(destination, backups, chosen)).find(({ madeAt }) => madeAt <= until)
+  if (missing !== undefined) {
+    const problem = `the backup ${missing.name} is missing, and the one before it has ${describeReach(folder)}`
+    throw createChoiceError(problem, [formatArguments(destination, folder.backupName, Number.POSITIVE_INFINITY)])
+  }
+
   return { folder, isChosenByUser }
 }
 
-/** A backup that has the latest date but not the highest number isn't the newest if its clock was clearly ahead. */
+/** Drops the candidate with the latest date if change files show that its clock was ahead. */
 async function dropFalseDate(destination: BackupDestination, candidates: StoredBackup[]): Promise<StoredBackup[]> {
   const [highest, latest] = candidates
   if (highest === undefined || latest === undefined) return candidates
@@ -103,25 +107,6 @@ async function findRival(
   return previous !== null && (await getLastTime(previous, Math.min(until, now))) > lastTime ? previous : null
 }
 
-/** The changes of a later backup that is gone can't be restored, and the user has to accept that. */
-async function assertNoBackupIsMissing(
-  destination: BackupDestination,
-  backups: readonly StoredBackup[],
-  chosen: StoredBackup,
-  { folder, until }: { folder: ChangeFolder; until: number },
-): Promise<void> {
-  const folderNames = new Set(await destination.listFolders())
-  const orphans = folderNames.difference(new Set(backups.map(({ name }) => getChangeFolderName(name))))
-
-  for (const orphan of orphans) {
-    const missing = parseStoredBackup({ name: orphan.replace(/\.changes$/, '.jsonl'), bytes: 0 })
-    if (missing?.shopId !== chosen.shopId || missing.sequence <= chosen.sequence || missing.madeAt > until) continue
-
-    const problem = `the backup ${missing.name} is missing, and the one before it has ${describeReach(folder)}`
-    throw createChoiceError(problem, [formatArguments(destination, folder.backupName, Number.POSITIVE_INFINITY)])
-  }
-}
-
 async function askUser(
   destination: BackupDestination,
   backups: readonly StoredBackup[],
@@ -134,13 +119,17 @@ async function askUser(
 
   const rows: string[][] = []
   for (const [index, backup] of candidates.entries()) {
-    const { backupName, files } = await findLatestChanges(destination, backups, backup, until)
-    const lastChange = files[0] === undefined ? 'none' : formatTime(files[0].madeAt)
-    const facts = [formatBackupDate(backup), formatSize(backup.bytes), formatCount(backup.sequence), lastChange]
-    rows.push([String(index + 1), ...facts, formatArguments(destination, backupName, until)])
+    const folder = await findLatestChanges(destination, backups, backup, until)
+    const facts = [formatBackupDate(backup), formatSize(backup.bytes), formatCount(backup.sequence)]
+    rows.push([
+      String(index + 1),
+      ...facts,
+      describeReach(folder),
+      formatArguments(destination, folder.backupName, until),
+    ])
   }
   const headings = [subject, alignLeft(isOnePerShop ? 'newest backup' : 'date'), 'size', 'backups made']
-  const table = formatTextTable([...headings, alignLeft('changes until'), alignLeft('arguments')], rows)
+  const table = formatTextTable([...headings, alignLeft('followed by'), alignLeft('arguments')], rows)
 
   const findings = [
     ...(shopCount > 1 ? [`backups of ${shopCount} shops`] : []),
@@ -150,7 +139,7 @@ async function askUser(
 
   if (process.stdin.isTTY) console.log(listing)
   const answer = await promptUser(`Which ${subject} do you want to restore? [1-${candidates.length}] `)
-  if (answer === null) throw new CommandLineError(`${listing}\nRun the same command with one of these arguments.`)
+  if (answer === null) throw new ChoiceError(`${listing}\nRun the same command with one of these arguments.`)
 
   const chosen = candidates[Number(answer) - 1]
   if (chosen !== undefined) return chosen

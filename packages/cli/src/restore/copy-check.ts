@@ -48,7 +48,7 @@ export class CopyCheck {
     const { folder, until } = this.#changes
     if (previous?.files[0] === undefined || this.#knowsPrevious) return
 
-    // The previous backup's last changes may overlap this backup, and so come after `--until`.
+    // The previous backup's last file may end after `--until`. The restored log then can't have that entry.
     if (previous.files[0].madeAt > until) return
 
     const { orders } = await StoredState.read(this.#destination, previous)
@@ -56,7 +56,8 @@ export class CopyCheck {
     if (this.#knowsPrevious) return
 
     const problem =
-      `the newest backup may be from another copy of the shop: its order numbers end at ${log.lastOrderNumber}, ` +
+      'the newest backup is from another copy of the shop, or from after going back with --next-number: ' +
+      `its order numbers end at ${log.lastOrderNumber}, ` +
       `but those of the backup before it, with ${describeReach(previous)}, end at ${orders.lastNumber}`
     throw createChoiceError(problem, [
       this.#formatChoice(previous, Number.POSITIVE_INFINITY),
@@ -64,6 +65,7 @@ export class CopyCheck {
     ])
   }
 
+  /** Takes the changes that were read, which `--replace` may have listed again since `prepare`. */
   assertNoDivergingRun(changes: StoredChanges): void {
     const otherCopy = describeOtherCopy(changes)
     if (otherCopy === null) return

@@ -7,6 +7,7 @@ import {
   getEntryTime,
   isSameMark,
   listStoredBackups,
+  parseStoredBackup,
   type StoredBackup,
   type StoredChanges,
 } from '@bazaar/backup'
@@ -15,6 +16,12 @@ import { listLaterBackups } from './backup-order.ts'
 import { readReplicaLines } from './replica-logs.ts'
 import { readStoredBackup } from './restore-changes.ts'
 import { createChoiceError, formatArguments, formatTime } from './restore-place.ts'
+
+/** A state that the destination has, and the arguments of `restore` for it. */
+interface RestorePoint {
+  readonly time: number
+  readonly choice: string
+}
 
 /** The records that a shop rewrites by itself, even while nobody uses it. */
 const routinePaths: readonly string[] = [
@@ -34,90 +41,128 @@ export async function assertNoGap(destination: BackupDestination, changes: Store
   const { furthest, folder, until } = changes
   if (furthest === null) return
 
-  const { stoppedAt, nextTime } = furthest.finder
-  const formatStop = (time?: number) => formatArguments(destination, folder.backupName, time)
-  if (stoppedAt > until) throw createChoiceError(`${folder.backupName} was finished after that time`, [formatStop()])
+  const { stoppedAt, leftOut } = furthest.finder
   if (stoppedAt === until) return
+  if (stoppedAt > until) {
+    const problem = `${folder.backupName} was finished after ${formatTime(until)}`
+    throw createChoiceError(problem, [formatArguments(destination, folder.backupName)])
+  }
 
   const later = Number.isFinite(until) ? listLaterBackups(await listStoredBackups(destination), folder.backupName) : []
-  const [next] = later
-  const choices = [formatStop(stoppedAt), ...(next === undefined ? [] : [formatArguments(destination, next.name)])]
-
   const lost = folder.files.filter(({ end }) => end.index > furthest.end.index)
-  const isAffected = nextTime === null || lost.some(({ madeAt }) => madeAt <= until)
-  if (lost[0] !== undefined && isAffected) {
+  if (lost[0] !== undefined && (leftOut === null || lost.some(({ madeAt }) => madeAt <= until))) {
     const { unusable } = furthest
     const cause = unusable === null ? 'a change file is missing' : `${unusable.name} is damaged or from another shop`
     const span = `from ${formatTime(stoppedAt)} to ${formatTime(lost[0].madeAt)}`
+    const choices = [
+      formatStop(destination, changes),
+      ...later.slice(0, 1).map(({ name }) => formatArguments(destination, name)),
+    ]
     throw createChoiceError(`the changes ${span} can't be read, because ${cause}`, choices)
   }
 
   if (Number.isFinite(until)) await assertClockWasRight(destination, changes, furthest, later)
-  if (nextTime !== null || next === undefined) return
-
-  // An idle shop sends nothing, so only the next backup can tell that from changes that expired or were never sent.
-  const gap = new GapCheck(furthest, until)
-  const log = new BackupLog()
-  log.onEntry = entry => gap.observe(entry, log.end.checksum)
-  const isReadable = (await readStoredBackup(destination, next.name, log)) !== null
-  if (isReadable && !gap.isOpen) return
-
-  const problem = `no change file covers that time, and the shop may have changed since ${formatTime(stoppedAt)}`
-  throw createChoiceError(problem, isReadable ? choices : choices.slice(0, 1))
+  if (leftOut === null && later[0] !== undefined) await assertShopWasIdle(destination, changes, furthest, later[0])
 }
 
-/** During an outage of the destination, only the shop that is about to be replaced has its latest changes. */
+/** An idle shop sends nothing, so only the next backup can tell that from changes that expired or were never sent. */
+async function assertShopWasIdle(
+  destination: BackupDestination,
+  changes: StoredChanges,
+  run: CheckedRun,
+  next: StoredBackup,
+): Promise<void> {
+  const { folder, until } = changes
+  const gap = new GapCheck(run, until)
+  const log = new BackupLog()
+  log.onEntry = entry => gap.observe(entry, log.end.checksum)
+  const trailer = await readStoredBackup(destination, next.name, log)
+
+  const finishedAt = trailer?.madeAt ?? 0
+  if (finishedAt > run.madeAt && finishedAt <= until) {
+    const problem = `the shop had a later backup than ${folder.backupName} at ${formatTime(until)}`
+    throw createChoiceError(problem, [formatArguments(destination, next.name, until)])
+  }
+
+  // After a rewind or an archive, the next backup may lack entries. It then can't make up for expired files.
+  const sequence = parseStoredBackup({ name: folder.backupName, bytes: 0 })?.sequence
+  const hasAllFiles = run.files.length > 0 && sequence === next.sequence - 1
+  if (trailer !== null && !gap.isOpen && (gap.continuesRun || hasAllFiles)) return
+
+  const problem = `no change file covers ${formatTime(until)}`
+  const choices = [
+    formatStop(destination, changes),
+    ...(trailer === null ? [] : [formatArguments(destination, next.name)]),
+  ]
+  throw createChoiceError(`${problem}, and the shop may have changed since ${formatTime(run.madeAt)}`, choices)
+}
+
+/** While the shop is paused or its destination fails, only the shop that is about to be replaced has its changes. */
 export async function assertShopSentAll(
   destination: BackupDestination,
-  { furthest, folder, until }: StoredChanges,
+  changes: StoredChanges,
   dataDirectory: string,
 ): Promise<void> {
+  const { furthest, until } = changes
   if (furthest === null || !Number.isFinite(until)) return
 
-  const { stoppedAt, nextTime } = furthest.finder
-  if (stoppedAt === until || nextTime !== null) return
+  const { stoppedAt, leftOut } = furthest.finder
+  if (stoppedAt === until || leftOut !== null) return
 
   const gap = new GapCheck(furthest, until)
   for await (const lines of readReplicaLines(dataDirectory)) {
     for (const line = new LineCursor(lines); line.next();) {
-      if (line.verify() && line.index >= furthest.end.index) gap.observe(decodeLogLine(line.text), line.crc)
+      if (line.verify()) gap.observe(decodeLogLine(line.text), line.crc)
     }
   }
-  if (!gap.continuesRun || !gap.isOpen) return
+  if (!gap.isOpen) return
 
-  const problem = `this shop has changes from between ${formatTime(stoppedAt)} and that time that it hasn't sent`
-  throw createChoiceError(problem, [formatArguments(destination, folder.backupName, stoppedAt)])
+  const problem = `this shop hasn't sent the changes that it made between ${formatTime(stoppedAt)} and ${formatTime(until)}`
+  throw createChoiceError(problem, [formatStop(destination, changes)])
 }
 
-/** The changes from a clock that ran ahead have unknown times, so no time until its correction can be restored. */
+/** The changes from a wrong clock have unknown times, so no time until its correction can be restored. */
 async function assertClockWasRight(
   destination: BackupDestination,
-  { folder, until }: StoredChanges,
-  { finder }: CheckedRun,
+  changes: StoredChanges,
+  { finder: { stoppedAt, leftOut, isAmbiguous } }: CheckedRun,
   later: readonly StoredBackup[],
 ): Promise<void> {
-  const claimedTime = finder.nextTime ?? later[0]?.madeAt
+  const { folder, until } = changes
+  const refuse = ({ time, choice }: RestorePoint) => {
+    const problem = `the shop's clock was set back between ${formatTime(stoppedAt)} and ${formatTime(time)}`
+    const consequence = `it's unknown which changes came before ${formatTime(until)}`
+    return createChoiceError(`${problem}, so ${consequence}`, [formatStop(destination, changes), choice])
+  }
+  const createPoint = (name: string, time: number) => ({ time, choice: formatArguments(destination, name, time) })
+  if (leftOut !== null && isAmbiguous) throw refuse(createPoint(folder.backupName, leftOut.highest))
+
+  const claimedTime = leftOut?.first ?? later[0]?.madeAt
   if (claimedTime === undefined) return
 
-  // All of these came after `claimedTime`, so a lower one shows that the clock was set back.
-  const points = [
-    {
-      time: Date.now(),
-      choice: formatArguments(destination, later.at(-1)?.name ?? folder.backupName, Number.POSITIVE_INFINITY),
-    },
-    { time: finder.lowestLaterTime, choice: formatArguments(destination, folder.backupName, finder.lowestLaterTime) },
-  ]
+  // Each of these points came after the change dated `claimedTime`. If one is earlier, that change's clock was ahead.
+  const newestName = later.at(-1)?.name ?? folder.backupName
+  const points: RestorePoint[] = [{ ...createPoint(newestName, Number.POSITIVE_INFINITY), time: Date.now() }]
+  if (leftOut !== null) points.push(createPoint(folder.backupName, leftOut.lowest))
+
   for (const { name, madeAt } of later) {
     const { files } = await ChangeFolder.list(destination, name)
-    const time = files.reduce((lowest, file) => (file.madeAt > until ? Math.min(lowest, file.madeAt) : lowest), madeAt)
-    points.push({ time, choice: formatArguments(destination, name, time === madeAt ? undefined : time) })
+    const fileTime = files.reduce(
+      (lowest, file) => (file.madeAt > until ? Math.min(lowest, file.madeAt) : lowest),
+      madeAt,
+    )
+    points.push(
+      fileTime < madeAt ? createPoint(name, fileTime) : { time: madeAt, choice: formatArguments(destination, name) },
+    )
   }
 
   const [first] = points.filter(({ time }) => time > until).sort((a, b) => a.time - b.time)
-  if (first === undefined || first.time >= claimedTime - minClockJumpMs) return
+  if (first !== undefined && first.time < claimedTime - minClockJumpMs) throw refuse(first)
+}
 
-  const problem = `the shop's clock was ahead at some point between ${formatTime(finder.stoppedAt)} and ${formatTime(first.time)}, so it's unknown which changes came before that time`
-  throw createChoiceError(problem, [formatArguments(destination, folder.backupName, finder.stoppedAt), first.choice])
+/** Returns the arguments that restore just what has been found. No check refuses the exact time of a change. */
+function formatStop(destination: BackupDestination, { folder, furthest }: StoredChanges): string {
+  return formatArguments(destination, folder.backupName, furthest?.finder.stoppedAt)
 }
 
 /** Looks in a later log of the shop for changes that came after a run, but before `--until`. */
@@ -134,9 +179,8 @@ class GapCheck {
     this.#until = until
   }
 
-  /** A log that doesn't continue the run may have dropped entries, so it can't make up for expired change files. */
   get isOpen(): boolean {
-    return this.continuesRun ? this.#hasLaterChange : this.#hasEntryInBetween || this.#run.files.length === 0
+    return this.continuesRun ? this.#hasLaterChange : this.#hasEntryInBetween
   }
 
   observe(entry: LogEntry, checksum: number): void {

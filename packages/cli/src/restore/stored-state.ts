@@ -45,7 +45,8 @@ export class StoredState {
       folder.clearCache()
 
       const isIntact = selectUntilGap(run).filter(({ name }) => this.#readFiles.has(name)).length === run.length
-      this.#hasAllChanges = isIntact && run.at(-1)?.end.index === folder.files[0]?.end.index
+      const hasBackup = folder.backupName === this.backupName
+      this.#hasAllChanges = hasBackup && isIntact && run.at(-1)?.end.index === folder.files[0]?.end.index
       if (isIntact) return
     }
   }
