@@ -1,6 +1,6 @@
 // The real tap runs small test files with this project's preload and reporter.
 import { spawnSync } from 'node:child_process'
-import { cpSync, existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { assertShape } from '../support/assert-shape.ts'
@@ -8,7 +8,15 @@ import { repoRoot } from '../support/exec.ts'
 import { createTempDirectory } from '../support/temp-directory.ts'
 
 const project = createTempDirectory()
-for (const path of ['bin', 'test', 'apps/a/test/integration', 'packages/a/test', 'infra/test', 'tools/test']) {
+for (const path of [
+  'bin',
+  'test',
+  'apps/a/test/integration',
+  'apps/frontend/test',
+  'packages/a/test',
+  'infra/test',
+  'tools/test',
+]) {
   mkdirSync(join(project, path), { recursive: true })
 }
 for (const path of ['.taprc', 'tools/test/run.sh']) cpSync(join(repoRoot, path), join(project, path))
@@ -20,12 +28,33 @@ writeFileSync(join(project, 'bin/bazaar'), '#!/bin/sh\necho "$*" >>launched\n', 
 
 function runFile(path: string, source: string, variables = {}) {
   writeFileSync(join(project, path), `import t from 'tap'\n${source}`)
+  return runCommand([path], variables)
+}
+
+function runCommand(args: string[], variables = {}) {
   const inherited = Object.entries(process.env).filter(([name]) => !/^(_?TAP|CI$)/.test(name))
   const env = { ...Object.fromEntries(inherited), ...variables }
-  return spawnSync('sh', ['tools/test/run.sh', path], { cwd: project, env, encoding: 'utf8' })
+  return spawnSync('sh', ['tools/test/run.sh', ...args], { cwd: project, env, encoding: 'utf8' })
 }
 
 const runTests = (name: string, source: string, variables = {}) => runFile(`test/${name}.test.ts`, source, variables)
+
+t.test('each file is in exactly one tier, even a unit test that the quick tier excludes', async t => {
+  const quick = ['packages/a/test/sum.test.ts']
+  const slow = ['apps/a/test/integration/start.test.ts', 'apps/frontend/test/wiring.test.ts', 'test/long.test.ts']
+  for (const path of [...quick, ...slow]) {
+    const source = `t.test('one', async () => process.getBuiltinModule('fs').appendFileSync('ran', '${path}\\n'))`
+    writeFileSync(join(project, path), `import t from 'tap'\n${source}`)
+    t.teardown(() => rmSync(join(project, path)))
+  }
+
+  const listRunFiles = (...args: string[]) => {
+    writeFileSync(join(project, 'ran'), '')
+    runCommand(args)
+    return readFileSync(join(project, 'ran'), 'utf8').trim().split('\n').sort()
+  }
+  t.strictSame([listRunFiles(), listRunFiles('--slow')], [quick, slow])
+})
 
 t.test('a file that passes prints only a dot', async t => {
   const source = `t.test('one', async t => { t.ok(1); console.error('careful'); t.ok(2) })

@@ -9,7 +9,7 @@ usage='Usage: bazaar test [--unit | --slow | --soak | TEXT...]
 Run the static checks and the quick tests, which need only Node.js.
 
   TEXT    run the test files of both tiers that have any TEXT in their path
-  --unit  run only the static checks and the unit tests, which need no build
+  --unit  run only the static checks and the quick unit tests, which need no build
   --slow  run the other tier: long scenarios, browsers, PostgreSQL, containers, and upgrades
   --soak  run every test, and the randomized ones for hours instead of seconds'
 
@@ -19,6 +19,8 @@ run_tap() {
   # shellcheck disable=SC2094 # The reporter reads the file only after tap has ended.
   TAP_CHECK_LEFTOVERS=1 tap --reporter=tap "$@" </dev/null 2>"$stderr" | node tools/test/reporter.js "$stderr"
 }
+
+list_all_files() { find apps/*/test packages/*/test infra/test test -name '*.test.ts'; }
 
 # Tests spend part of their time waiting, so it takes more files than cores to keep the cores busy. Slow tests start
 # many processes each, so fewer of them run at once.
@@ -38,12 +40,12 @@ case $* in
     ;;
   --unit)
     run_tap "$quick_jobs" test/repo/static-checks.test.ts \
-      $(find apps/*/test packages/*/test -name '*.test.ts' ! -path '*/integration/*')
+      $(tap list | grep -E '^(apps|packages)/' | grep -v /integration/)
     ;;
   --slow)
     bin/bazaar install --aws
-    export TAP_RCFILE=tools/test/slow.taprc
-    run_tap "$slow_jobs"
+    quick=$(tap list)
+    run_tap "$slow_jobs" $(list_all_files | grep -vxF "$quick")
     ;;
   --soak)
     bin/bazaar install --aws
@@ -54,7 +56,7 @@ case $* in
   -* | *' -'*) echo "$usage" >&2 && exit 2 ;;
   *)
     # Given a folder, tap would also run the helper modules in it.
-    all=$(find apps/*/test packages/*/test infra/test test -name '*.test.ts')
+    all=$(list_all_files)
     files=
     for text in "$@"; do
       text=${text#"$PWD"/}
