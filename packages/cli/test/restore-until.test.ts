@@ -199,6 +199,16 @@ t.test('a named backup is refused for a time at which the shop had a later one',
   t.strictSame((await shop.tryChoices(first, ...untilMinute(6))).choices, [['1', '2', '4']])
 })
 
+t.test('an order that was sent while the next backup was made counts, until that backup has changes', async t => {
+  const shop = await ShopWithChanges.create()
+  shop.sendOrders(2)
+  await shop.backUp(3, { isVerified: false })
+  shop.addOrder(3, { at: atMinute(3) + 200 })
+  shop.send(3.005)
+
+  t.strictSame(await restoreAt(shop, 10), ['1', '2', '3'])
+})
+
 t.test('a time is refused if its backup has expired, and the shop has gone back since', async t => {
   const shop = await ShopWithChanges.create()
   shop.sendOrders(2)
@@ -218,7 +228,9 @@ t.test('--replace refuses a time after the shop has gone back, until it has stor
   shop.sell(1101)
   shop.install()
 
-  await t.rejects(shop.runFrom(shop.root, '--replace', ...untilMinute(1200)), { message: /hasn't sent/ })
+  await t.rejects(shop.runFrom(shop.root, '--replace', ...untilMinute(1200)), {
+    message: /hasn't sent.*undoes its last rewind/,
+  })
   t.strictSame(shop.listOrders(), ['1', '1101'])
 })
 

@@ -78,8 +78,10 @@ async function assertShopWasIdle(
   log.onEntry = entry => gap.observe(entry, log.end.checksum)
   const trailer = await readStoredBackup(destination, next.name, log)
 
+  // The run goes on while the next backup is made. If it has gone further, only that backup's own changes replace it.
   const finishedAt = trailer?.madeAt ?? 0
-  if (finishedAt > run.madeAt && finishedAt <= until) {
+  const isAhead = run.end.index > log.lastIndex && (await ChangeFolder.list(destination, next.name)).files.length === 0
+  if (finishedAt > run.madeAt && finishedAt <= until && !isAhead) {
     const problem = `the shop had a later backup than ${folder.backupName} at ${formatTime(until)}`
     throw createChoiceError(problem, [formatArguments(destination, next.name, until)])
   }
@@ -118,7 +120,8 @@ export async function assertShopSentAll(
   if (!gap.isOpen) return
 
   const problem = `this shop hasn't sent the changes that it made between ${formatTime(stoppedAt)} and ${formatTime(until)}`
-  throw createChoiceError(problem, [formatStop(destination, changes)])
+  const rewind = gap.continuesRun ? '' : ', and the choice below undoes its last rewind or archive'
+  throw createChoiceError(problem + rewind, [formatStop(destination, changes)])
 }
 
 /** The changes from a wrong clock have unknown times, so no time until its correction can be restored. */
