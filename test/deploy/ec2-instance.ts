@@ -461,6 +461,7 @@ export async function testEc2Instance(t: Test, image: BaseImage, directory: stri
     t.hasStrict(await instance.boot(await getRestoreUserData(stackBucket)), successSignal(secondCommit))
     await waitUntilReady()
     t.strictSame(await fetchPlacedOrders(), placedOrders)
+    await waitForLogFormatUnlock()
     t.equal(await instance.exec('find', '/var/lib/bazaar', '!', '-user', 'bazaar'), '')
     await backups.testPausedShop(t)
     placedOrders.push(await placeOrder())
