@@ -20,6 +20,9 @@ const getUndecided = (page: Page) => page.getByRole('region', { name: 'Unconfirm
 const getSaleBar = (page: Page) => page.getByRole('region', { name: 'Current sale' }).locator('[aria-expanded]')
 const listOrders = () => callApi<OrderDetails[]>('GET', `/orders?before=${Number.MAX_SAFE_INTEGER}`)
 
+// The Register records how a sale was paid only in a shop with a product of its own.
+await callApi('PUT', '/products/Vase', { price: 40, quantity: 1 })
+
 t.test('of five offline sales in a closed tab, four are recorded once, and the sold-out one is shown', async t => {
   const stall = await openRegister()
   await context.setOffline(true)
