@@ -72,6 +72,11 @@ export function isAbandonedCart({ key, state, paid, paidAt, payment }: StatusOrd
   return !payment || payment.status === 'open' || payment.status === 'unpaid'
 }
 
+/** Canceling an order doesn't stop its bank debit, but the buyer then no longer expects the items. */
+export function isAwaitingDebit({ state, payment }: Pick<StatusOrder, 'state' | 'payment'>): boolean {
+  return payment?.status === 'processing' && state !== 'cancelled'
+}
+
 /** Whether the buyer collects the order. False for orders that don't record their shipping method. */
 export function isPickup({ payment }: Pick<StatusOrder, 'payment'>): boolean {
   return payment?.delivery?.isPickup === true
@@ -119,9 +124,19 @@ export function listWithdrawals(payment: WithdrawalFields): readonly Withdrawal[
 }
 
 /** Leaves out the withdrawals that staff have marked as resolved, and those that were settled before a later one. */
-export function listUnresolvedWithdrawals(payment: WithdrawalFields): readonly Withdrawal[] {
+function listUnresolvedWithdrawals(payment: WithdrawalFields): readonly Withdrawal[] {
   if (payment?.withdrawalResolvedAt !== undefined) return []
   return listWithdrawals(payment).filter(({ isSettled }) => !isSettled)
+}
+
+/**
+ * The withdrawals that a new request can only repeat. Once staff have resolved them, or have refunded the returned
+ * items, the buyer can withdraw again from what they kept.
+ */
+export function listStandingWithdrawals(order: StatusOrder): readonly Withdrawal[] {
+  const keepsItems = order.state === 'placed' && order.lines.some(line => line.returned < line.quantity)
+  const isClosedByReturn = keepsItems && sumPaidBack(order) < getChargedAmount(order) && !hasOpenWithdrawal(order)
+  return isClosedByReturn ? [] : listUnresolvedWithdrawals(order.payment)
 }
 
 /** Whether the buyer has withdrawn from some items, and keeps the others. */

@@ -140,7 +140,7 @@ export const BuyerWithdrawal = Type.Object({
   items: Type.Union([Type.String(), Type.Null()], {
     description: "Null for the whole order, and after the buyer's data was erased.",
   }),
-  isResolved: optional(Type.Boolean(), 'True once the seller has resolved it. The customer can then withdraw again.'),
+  isResolved: optional(Type.Boolean(), 'True if it is closed, and the customer can withdraw again.'),
 })
 
 export type BuyerWithdrawal = Static<typeof BuyerWithdrawal>

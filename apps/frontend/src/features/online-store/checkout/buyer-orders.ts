@@ -9,7 +9,7 @@ import {
   wasPaid,
 } from '@bazaar/contract'
 import { listItemStates, listUnits } from '@bazaar/contract/rules/item-states'
-import { hasItemsToShip, isSaleIntact } from '@bazaar/contract/rules/order-status'
+import { hasItemsToShip, isAwaitingDebit, isSaleIntact } from '@bazaar/contract/rules/order-status'
 import { LRUCache } from 'lru-cache'
 import type { BuyerRecord } from '../../../orders/buyers/buyer-entry.ts'
 import type { PaymentBasics } from '../payments/basics.ts'
@@ -95,8 +95,7 @@ export class BuyerOrders {
     const { account, settler, buyers, checkoutImport } = this.#deps
     const order = await this.#findWithdrawable(request)
     const { number } = order
-    const isDebitPending = order.payment.status === 'processing' && order.state !== 'cancelled'
-    if (!wasPaid(order) && !isDebitPending) {
+    if (!wasPaid(order) && !isAwaitingDebit(order)) {
       throw new BazaarError('WRONG_STATE', `order ${number} wasn't paid, so there is no contract`)
     }
 
@@ -114,7 +113,7 @@ export class BuyerOrders {
       return payment && { payment }
     })
 
-    const { at, isPartial } = (updated && findCoveringWithdrawal(updated.payment, withdrawal)) ?? withdrawal
+    const { at, isPartial } = (updated && findCoveringWithdrawal(updated, withdrawal)) ?? withdrawal
     const isMailed = account.sendsEmail && Boolean(record?.buyer?.email)
     return { number, at, isPartial, items: isPartial ? items : null, isMailed }
   }
@@ -122,12 +121,12 @@ export class BuyerOrders {
   /**
    * Saves the items before the withdrawal is logged, because neither the seller nor the receipt can do without them.
    */
-  async #prepareWithdrawal({ number, payment }: StoreOrder, items: string | null): Promise<Withdrawal> {
+  async #prepareWithdrawal(order: StoreOrder, items: string | null): Promise<Withdrawal> {
     const at = new Date(this.#deps.wallClock()).toISOString()
     const withdrawal = { at, isPartial: items !== null }
-    if (items === null || findCoveringWithdrawal(payment, withdrawal) !== undefined) return withdrawal
+    if (items === null || findCoveringWithdrawal(order, withdrawal) !== undefined) return withdrawal
 
-    const savedAt = await this.#deps.buyers.saveWithdrawnItems(number, { at, items }, listResolvedTimes(payment))
+    const savedAt = await this.#deps.buyers.saveWithdrawnItems(order.number, { at, items }, listResolvedTimes(order))
     return { at: savedAt, isPartial: true }
   }
 

@@ -9,6 +9,7 @@ import {
   type DeliveryLine,
   getCartDelivery,
   getOrderETag,
+  isAwaitingDebit,
   isPickupMethod,
   type Language,
   type LineRequest,
@@ -374,8 +375,7 @@ function toSessionRequest(
 
 /** A pending bank debit counts as paid here, because replacing its cart would order the items twice. */
 function assertNotOrdered(order: StoreOrder): void {
-  const isDebitPending = order.payment.status === 'processing' && order.state !== 'cancelled'
-  if (wasPaid(order) || isDebitPending) throw createAlreadyPaidError(order)
+  if (wasPaid(order) || isAwaitingDebit(order)) throw createAlreadyPaidError(order)
 }
 
 /** The error for a request whose order can no longer be paid. */
@@ -390,7 +390,7 @@ function createEndedError(order: LoggedOrder, session: CheckoutSession | null = 
 }
 
 function createAlreadyPaidError({ number }: LoggedOrder): BazaarError {
-  return new BazaarError('ALREADY_PAID', `order ${number} is already paid`)
+  return new BazaarError('ALREADY_PAID', `order ${number} is already paid, or its bank debit is pending`)
 }
 
 function createPaymentDownError(): BazaarError {

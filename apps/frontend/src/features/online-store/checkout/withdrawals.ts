@@ -2,7 +2,7 @@ import {
   BazaarError,
   type BuyerWithdrawal,
   hasOpenWithdrawal,
-  listUnresolvedWithdrawals,
+  listStandingWithdrawals,
   listWithdrawals,
   maxWithdrawals,
   type OrderPayment,
@@ -15,7 +15,7 @@ import type { StoreOrder } from '../payments/settlement-types.ts'
 export function addWithdrawal(order: StoreOrder, added: Withdrawal): OrderPayment | null {
   const { payment } = order
   const earlier = listWithdrawals(payment)
-  if (findCoveringWithdrawal(payment, added) !== undefined) return null
+  if (findCoveringWithdrawal(order, added) !== undefined) return null
   assertRoomForWithdrawal(payment)
 
   // A first withdrawal from the whole order is saved as only `withdrawnAt`, without the list `withdrawals`.
@@ -31,28 +31,25 @@ export function addWithdrawal(order: StoreOrder, added: Withdrawal): OrderPaymen
   }
 }
 
-/**
- * Finds the same withdrawal, or one from the whole order, which leaves nothing to withdraw from. A resolved withdrawal
- * covers nothing, because the seller may have shipped the order since.
- */
-export function findCoveringWithdrawal(payment: OrderPayment, { at, isPartial }: Withdrawal): Withdrawal | undefined {
-  return listUnresolvedWithdrawals(payment).find(other => !other.isPartial || (isPartial && other.at === at))
+/** Finds the same withdrawal, or a standing one from the whole order, which leaves nothing to withdraw from. */
+export function findCoveringWithdrawal(order: StoreOrder, { at, isPartial }: Withdrawal): Withdrawal | undefined {
+  return listStandingWithdrawals(order).find(other => !other.isPartial || (isPartial && other.at === at))
 }
 
 /** The times of the withdrawals that the seller is done with. */
-export function listResolvedTimes(payment: OrderPayment): string[] {
-  const unresolved = new Set(listUnresolvedWithdrawals(payment).map(({ at }) => at))
-  return listWithdrawals(payment).flatMap(({ at }) => (unresolved.has(at) ? [] : at))
+export function listResolvedTimes(order: StoreOrder): string[] {
+  const standing = new Set(listStandingWithdrawals(order).map(({ at }) => at))
+  return listWithdrawals(order.payment).flatMap(({ at }) => (standing.has(at) ? [] : at))
 }
 
 /** Adds the buyer's own words, which the order log must not hold, to an order's withdrawals. */
 export function describeWithdrawals(
-  payment: OrderPayment,
+  order: StoreOrder,
   withdrawnItems: readonly WithdrawnItems[] = [],
 ): BuyerWithdrawal[] {
-  const resolvedTimes = listResolvedTimes(payment)
+  const resolvedTimes = listResolvedTimes(order)
 
-  return listWithdrawals(payment).map(({ at, isPartial }) => {
+  return listWithdrawals(order.payment).map(({ at, isPartial }) => {
     const items = isPartial ? withdrawnItems.find(named => named.at === at)?.items : undefined
     return { at, isPartial, items: items ?? null, ...(resolvedTimes.includes(at) && { isResolved: true }) }
   })

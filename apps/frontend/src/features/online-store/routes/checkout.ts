@@ -251,7 +251,7 @@ function toBuyerOrder(order: StoreOrder, record: BuyerRecord | null, settings: S
     ...(state === 'refunded' && { pendingRefunds: sumUnfinishedRefunds(order, Date.now()) }),
     ...(state === 'refunded' && !wasPaid(order) && { isPaidTooLate: true }),
     withdrawnAt: payment.withdrawnAt ?? null,
-    withdrawals: describeWithdrawals(payment, record?.withdrawnItems),
+    withdrawals: describeWithdrawals(order, record?.withdrawnItems),
     tax: payment.tax ?? 0,
     needsShipping: order.packed !== undefined,
     createdAt: new Date(created).toISOString(),

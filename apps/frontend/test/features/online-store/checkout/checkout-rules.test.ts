@@ -132,7 +132,7 @@ t.test('a resolved withdrawal from the whole order covers no later one, and hold
   const again = withdraw(resolved, 5, false)
   assertShape(t, getOrderAlerts(again, 0), [{ amount: 30, deadline: onDay(19) }])
   t.equal(addWithdrawal(again, { at: onDay(6), isPartial: false }), null)
-  t.strictSame(describeWithdrawals(again.payment), [
+  t.strictSame(describeWithdrawals(again), [
     { at: onDay(1), isPartial: false, items: null, isResolved: true },
     { at: onDay(5), isPartial: false, items: null },
   ])
@@ -141,6 +141,20 @@ t.test('a resolved withdrawal from the whole order covers no later one, and hold
   t.equal(partial.payment.withdrawals?.length, 3)
   const lines = [{ name: 'LP', quantity: 3, price: 10, returned: 1 }]
   t.equal(getHoldReason({ ...partial, refunded: 10, paid: 1, lines }), null)
+})
+
+t.test('a customer can withdraw from what they kept after a refunded return, but not after a full refund', async t => {
+  const refund = (returned: number, refunded: number) => {
+    const lines = [{ name: 'LP', quantity: 3, price: 10, returned }]
+    return { ...withdraw(paidOrder, 1, false), packed: true, paid: 1, refunded, lines }
+  }
+
+  for (const isPartial of [false, true]) {
+    t.equal(withdraw(refund(1, 10), 5, isPartial).payment.withdrawals?.length, 2)
+    for (const order of [refund(1, 0), refund(3, 30), refund(0, 30)]) {
+      t.equal(addWithdrawal(order, { at: onDay(5), isPartial }), null)
+    }
+  }
 })
 
 t.test('the same words are a retry only for a while, and are erased with the buyer', async t => {

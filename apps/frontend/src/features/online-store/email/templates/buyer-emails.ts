@@ -156,10 +156,10 @@ function introduce(context: Context): Block[] {
  * The receipt for a withdrawal must repeat what the buyer withdrew from. Two withdrawals in quick succession may get
  * only one email, so each receipt lists all of the order's withdrawals.
  */
-function listWithdrawnItems({ order: { payment }, record, language, timeZone, wording }: Context): Block[] {
-  if (payment.withdrawals === undefined) return []
+function listWithdrawnItems({ order, record, language, timeZone, wording }: Context): Block[] {
+  if (order.payment.withdrawals === undefined) return []
 
-  return describeWithdrawals(payment, record.withdrawnItems).map(({ at, isPartial, items }) => {
+  return describeWithdrawals(order, record.withdrawnItems).map(({ at, isPartial, items }) => {
     const time = new Date(at).toLocaleString(language, { dateStyle: 'long', timeStyle: 'long', timeZone })
     return { type: 'section', title: wording.withdrawnOn(time), text: isPartial ? (items ?? '') : wording.wholeOrder }
   })
