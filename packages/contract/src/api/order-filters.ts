@@ -29,7 +29,10 @@ export const OrderFilters = Type.Object({
     false,
     'Only paid orders with `"packed": false`, oldest first. Void orders, fully returned ones, and those without `packed` are left out.',
   ),
-  owed: oneWayFlag(true, "Only paid orders with a cancellation or return that hasn't been refunded, unless void."),
+  owed: oneWayFlag(
+    true,
+    "Only paid orders with a cancellation or return that hasn't been refunded. Void orders are left out.",
+  ),
   refunded: oneWayFlag(true, 'Only orders with a completed or pending refund.'),
   abandoned: optional(
     Type.Boolean(),

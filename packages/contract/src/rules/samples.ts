@@ -28,7 +28,7 @@ export function looksLikeSample({ name, price, title }: { name?: string; price?:
   return title === undefined && price !== undefined && price === samplePrices.get(name ?? '')
 }
 
-/** For an order's line, whose price says nothing, because the Register can change the price for one sale. */
+/** Whether an order's line may be a sample. It ignores the price, because the Register can change that for one sale. */
 export const mayBeSample = ({ name, title }: { name: string; title?: string }): boolean =>
   title === undefined && samplePrices.has(name)
 

@@ -6,8 +6,8 @@ export const voidPracticeSaleData = { voided: 'practice sale' } as const
 export type VoidFacts = Pick<OrderWithBuyer, 'state' | 'data' | 'isVoidSample'> & { payment?: { isVoid?: true } | null }
 
 /**
- * Why an order counts in no total and no list of work, or null if it counts. `test`: the store has gone live since.
- * `practice`: the owner voided it. `sample`: it has only samples and no payment, in a shop with its own products.
+ * Why an order counts in no total and no list of work, or null. `test`: a test order from before the store went live.
+ * `practice`: a sale that the owner voided. `sample`: only samples and no payment, in a shop with its own products.
  */
 export function getVoidReason(order: VoidFacts): 'test' | 'practice' | 'sample' | null {
   const { state, data, payment, isVoidSample } = order

@@ -1,6 +1,6 @@
 import Type, { type Static, type TProperties, type TSchema } from 'typebox'
 import type { PublicAttributeName } from '../api/product-attributes.ts'
-import { member, optional } from '../util/schema.ts'
+import { member, nullable, optional } from '../util/schema.ts'
 import type { ListingImage } from './image.ts'
 import type { ListingDelivery, ListingOption } from './listing.ts'
 import { type ListingFieldValues, maxSkuDescriptionLength, maxStockPollItems } from './listing-rules.ts'
@@ -24,7 +24,7 @@ export const ListingStock = Type.Object(
 export type ListingStock = Static<typeof ListingStock>
 
 const PolledListing = Type.Object(
-  { ...ListingStock.properties, opens: optional(Type.String(), "The listing's launch time, if it has one.") },
+  { ...ListingStock.properties, opens: optional(nullable(Type.String()), "The listing's launch time, or null.") },
   { examples: [{ available: 78, inCarts: 2, price: 25, maxPrice: 25 }] },
 )
 

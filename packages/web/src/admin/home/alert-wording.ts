@@ -293,8 +293,8 @@ function describeProxyProblem(alert: Alert): AlertWording {
     return { ...common, title: t('Customers can’t check out'), text }
   }
 
-  const text = t('The shop sees only your proxy’s IP address, so its limits can turn customers away.')
-  return { ...common, title: t('All customers share one IP address'), text }
+  const text = t('The shop doesn’t trust your proxy to name its customers, so its limits can turn the wrong ones away.')
+  return { ...common, title: t('Customers may share one IP address'), text }
 }
 
 function describeOutage({ cause, subject, detail }: Alert): AlertWording {

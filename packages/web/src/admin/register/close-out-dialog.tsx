@@ -5,6 +5,7 @@ import { sumPayments } from '../sales/sales-report.ts'
 import { useSalesReport } from '../sales/use-sales-report.ts'
 import { formatCurrency, formatShortDate, toShopDate } from '../state/format.ts'
 import { buildHref } from '../state/router.ts'
+import { isTrial } from '../state/sample-products.ts'
 import { today } from '../state/time-zone.ts'
 import { ButtonLink } from '../ui/button.tsx'
 import { Dialog, DialogActions } from '../ui/dialog.tsx'
@@ -22,6 +23,7 @@ export function CloseOutDialog({ onClose }: { onClose: () => void }) {
 
   return (
     <Dialog title={t('Today at the Register')} onClose={onClose}>
+      {isTrial.value && <p>{t('Until you add a product of your own, sales don’t count as cash or card.')}</p>}
       <QueuedSalesTotals />
       <ErrorAlert error={error} />
       {payments ? <Totals payments={payments} /> : !error && <p role="status">{t('Loading…')}</p>}

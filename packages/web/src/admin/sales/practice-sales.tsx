@@ -66,7 +66,7 @@ export function PracticeSales({ since, selected, onChange, emptyText }: Practice
 
   return (
     <>
-      <p>{t('Register sales are kept. To void those that were only practice, select them:')}</p>
+      <p>{t('To void Register sales that were only practice, select them. The others are kept.')}</p>
       {sales.map(({ number, createdAt, total, lines }) => (
         <Checkbox
           key={number}

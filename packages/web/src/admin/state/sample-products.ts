@@ -22,7 +22,7 @@ export const hasOnlySampleProducts = computed(
   () => areProductsLoaded.value && remainingSampleProducts.value.length === products.value.size,
 )
 
-/** True until the shop's first own product. Like the shop, this counts one that has been archived since. */
+/** True until the shop's first own product. An archived one ends the trial too, as it does on the server. */
 export const isTrial = computed(
   () =>
     hasOnlySampleProducts.value &&

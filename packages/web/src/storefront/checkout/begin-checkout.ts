@@ -144,8 +144,8 @@ async function sendCheckout(request: SentCheckout): Promise<CheckoutResponse | A
 
   const result = await postUntilAnswered(request, wasSentBefore)
 
-  // A checkout that fails at Stripe has held its items for a while. If a poll saw that, the stock is loaded while the
-  // request still marks those units as the customer's own. Otherwise, they'd look like another customer's.
+  // A checkout that fails at Stripe reserves its items briefly, and a poll may have seen them as reserved. Reload the
+  // stock before forgetting the request, or those units would look like another customer's.
   const hasFailedAtStripe = result instanceof ApiRequestError && result.reason === 'PAYMENT_DOWN'
   const showsReserved = request.body.lines.some(({ name }) => cartItems.value.get(name)?.inCarts)
   if (hasFailedAtStripe && showsReserved) await catchApiError(() => loadCartItems())

@@ -27,7 +27,10 @@ export function reduceToAvailable(): void {
   changeQuantities(Object.fromEntries(reducedLines.value.map(({ name, quantity }) => [name, quantity])))
 }
 
-/** A checkout finds out about changed settings, but a customer whom the old ones keep from ordering can't start one. */
+/**
+ * Reloads the store's settings while they block this cart. Otherwise, only a checkout would reload them, and a blocked
+ * customer can't start one.
+ */
 export async function reloadBlockingSettings(): Promise<void> {
   if (isUndeliverable.value || isCountryUnserved.value || storeState.value === 'soon') await reloadStorefrontInfo()
 }

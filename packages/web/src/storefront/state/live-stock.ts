@@ -27,8 +27,8 @@ export function useLiveTiles(tiles: readonly ProductTile[]): readonly ProductTil
 }
 
 function updateTile(tile: ProductTile, polled: StockPoll['listings'][number]): ProductTile {
-  const opens = polled?.opens ?? null
-  return { ...tile, ...(polled ?? { available: 0, inCarts: 0 }), opens: isUpcoming(opens) ? opens : null }
+  const current = { ...tile, ...(polled ?? { available: 0, inCarts: 0 }) }
+  return isUpcoming(current.opens) ? current : { ...current, opens: null }
 }
 
 /** Returns a product's variants with current prices and stock. Reloads the page if its `revision` changes. */
