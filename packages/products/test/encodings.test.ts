@@ -22,6 +22,7 @@ t.test('a file is read in its encoding', async t => {
     ['windows-1254', 'Kırmızı kupa', 'Yeşil çay bardağı', 'Doğal sabun', 'Işıklı ayna'],
     ['windows-1255', 'ספל לבן'],
     ['windows-1256', 'كوب أبيض', 'شاي أخضر'],
+    ['cp850', 'Dübel grün', 'Türgriff weiß', 'Säge groß'],
     ['cp874', 'แก้วกาแฟ'],
     ['cp932', 'ガシャポン', 'マグカップ'],
     ['cp949', '머그컵', '녹차'],

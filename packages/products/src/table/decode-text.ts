@@ -12,13 +12,13 @@ export interface DecodedText {
 }
 
 /**
- * Unicode, and the code pages in which Windows saves a CSV file. A short list in windows-1252 would often be mistaken
- * for a Mac, DOS, or Baltic encoding, so those are left out.
+ * Unicode, the code pages in which Windows saves a CSV file, and that of Excel's "CSV (MS-DOS)" in Western Europe. A
+ * short list in windows-1252 would often be mistaken for a Mac or Baltic encoding, so those are left out.
  */
 const includeEncodings = [
   ...['ascii', 'utf-8', 'utf-16', 'utf-16-le', 'utf-16-be'],
   ...['cp1250', 'cp1251', 'cp1252', 'cp1253', 'cp1254', 'cp1255', 'cp1256'],
-  ...['cp874', 'cp932', 'cp949', 'gb18030', 'big5hkscs'],
+  ...['cp850', 'cp874', 'cp932', 'cp949', 'gb18030', 'big5hkscs'],
 ]
 
 export const isKnownEncoding = (name: string): boolean => iconv.encodingExists(name)
