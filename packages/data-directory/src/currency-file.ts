@@ -1,8 +1,8 @@
-/** A copy of the remembered `--currency`, because `up` reads its product file before the records are available. */
+/** A copy of the shop's currency, because `up` reads its product file before the records are available. */
 import { readReplaceableJsonFile, writeFileAtomic } from './files.ts'
 import { localFilePath } from './local-files.ts'
 
-/** Returns '' if nothing is remembered. */
+/** Returns '' if the shop has no currency, or hasn't run in this directory yet. */
 export function readSavedCurrency(dataDirectory: string): Promise<string> {
   return readReplaceableJsonFile(localFilePath(dataDirectory, 'currency'), '')
 }

@@ -4,14 +4,14 @@ import type { OrderQueries } from '../orders/queries.ts'
 import type { CatalogPool } from '../products/catalog-pool.ts'
 import type { RecordStore } from '../records/record-store.ts'
 import type { StoreHooks } from '../store/hooks.ts'
-import { BackgroundTask } from '../tasks/background-task.ts'
+import { BackgroundTask, type ChangeSchedule } from '../tasks/background-task.ts'
 
 /** How long a starting frontend waits for a change of currency. After that, the change goes on in the background. */
 const maxLoadWaitMs = 5000
 const retryPauseMs = 1000
 const ordersPerPage = 100
 
-export interface ShopCurrencyDeps {
+export interface ShopCurrencyDeps extends Pick<ChangeSchedule, 'changes'> {
   /** The `--currency` option, or '' if it wasn't given. */
   readonly option: string
   readonly dataDirectory: string
@@ -51,14 +51,12 @@ export class ShopCurrency {
 
   async run(signal: AbortSignal): Promise<void> {
     await this.#task.retry(() => this.#applyOption.run(), retryPauseMs, signal)
-    await this.#task.attempt(() => this.#saveCopy(), signal)
-  }
 
-  /** The copy is empty if an online store has another currency, because the remembered one then no longer applies. */
-  #saveCopy(): Promise<void> {
-    const { records, dataDirectory } = this.#deps
-    const remembered = records.get(recordPaths.currency)?.value
-    return saveCurrency(dataDirectory, remembered === this.current ? remembered : '')
+    // `up --products` reads this copy. The last attempt covers a change just before the shop stops.
+    const { changes, dataDirectory } = this.#deps
+    const saveCopy = () => saveCurrency(dataDirectory, this.current).then(() => Number.POSITIVE_INFINITY)
+    await this.#task.repeatOnChange({ getVersion: () => this.current, changes, retryPauseMs, signal }, saveCopy)
+    await this.#task.attempt(saveCopy, signal)
   }
 
   async #apply(): Promise<void> {
