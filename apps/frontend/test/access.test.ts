@@ -37,6 +37,7 @@ const permissionsTable = `
   GET    /page/products                       o s r a
   GET    /page/export-id                      o s r a
   POST   /page/export-id                      o s r a
+  POST   /page/edited-cells                     s   a
   GET    /page/order-counts                   o     a
   GET    /page/reserved-skus                  o     a
   GET    /page/processes                            a

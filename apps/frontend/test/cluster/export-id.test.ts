@@ -1,11 +1,17 @@
+import { maxRecordBodyBytes } from '@bazaar/contract'
 import Fastify from 'fastify'
 import t from 'tap'
 import { addExportIdRoutes } from '../../src/cluster/routes/export-id.ts'
 import { FakeRecords } from '../fixtures/fake-records.ts'
 
-function startShop() {
+function createApp(records = new FakeRecords()) {
   const app = Fastify()
-  addExportIdRoutes(app, { shared: { records: new FakeRecords(), waitUntilLoaded: async () => {} } })
+  addExportIdRoutes(app, { shared: { records, waitUntilLoaded: async () => {} } })
+  return app
+}
+
+function startShop() {
+  const app = createApp()
   return async (method: 'GET' | 'POST') => (await app.inject({ method, url: '/page/export-id' })).json().data.exportId
 }
 
@@ -17,4 +23,23 @@ t.test('a shop gets its own export ID with its first export, and keeps it', asyn
   t.type(id, 'string')
   t.strictSame([concurrentId, await request('POST'), await request('GET')], [id, id, id])
   t.not(await startShop()('POST'), id)
+})
+
+t.test('a shop remembers the edited cells of concurrent imports, and forgets the oldest beyond its limit', async t => {
+  const records = new FakeRecords()
+  const app = createApp(records)
+  const add = (editedCells: string[]) =>
+    app.inject({ method: 'POST', url: '/page/edited-cells', body: { editedCells } })
+  const list = async () => (await app.inject('/page/export-id')).json().data.editedCells
+  t.strictSame(await list(), [])
+
+  await Promise.all([add(['aaaaaaaa1']), add(['bbbbbbbb2'])])
+  t.equal((await add(['two\nlines'])).statusCode, 400)
+  t.strictSame((await list()).sort(), ['aaaaaaaa1', 'bbbbbbbb2'])
+
+  await add(['aaaaaaaa1'])
+  await add(Array.from({ length: 199_999 }, (_, index) => String(index).padStart(9, '0')))
+  const cells = await list()
+  t.strictSame([cells.length, cells[0]], [200_000, 'aaaaaaaa1'])
+  t.ok(records.bodies.get('edited-cells').length <= maxRecordBodyBytes)
 })

@@ -42,6 +42,9 @@ export const maxTrackingNumbersPerLookup = 25
 /** Pages of products aren't cached, so they must be small. */
 export const maxProductsPerPage = 1000
 
+/** How many of the cells that were edited in its spreadsheets a shop remembers. Their keys fit in one record. */
+export const maxEditedCells = 200_000
+
 export const maxReasonLength = 200
 
 /** The longest search text. It fits a name together with an email address. */

@@ -25,6 +25,8 @@ export const recordPaths = {
   location: 'location',
   /** Value: a random ID, made for the first spreadsheet export. An import recognizes the shop's own files by it. */
   exportId: 'export-id',
+  /** Body: the keys of the cells that imports have found edited in those files, one on each line, oldest first. */
+  editedCells: 'edited-cells',
   /** Value: when the shop was last backed up, in ms since 1970. */
   lastBackup: 'last-backup',
   /** Encrypted body: the bucket for nightly backups, with its credentials. Value: where the bucket is. */
