@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import type { Listing } from '@bazaar/contract'
 import t, { type Test } from 'tap'
 import { browserErrors, findAccessibilityViolations, launchBrowser, openPage } from '../support/browser.ts'
@@ -128,6 +129,30 @@ t.test('an export has the listings, and importing it changes nothing', async t =
   await page.getByText('The shop keeps its newer "category"').waitFor()
 })
 
+t.test("a preview that others have overtaken is shown again, and the result names what's left out", async t => {
+  await shop.requestOrThrow('PUT', '/products/VASE', { title: 'Old vase', price: 42, quantity: 5 })
+  await shop.requestOrThrow('PUT', '/products/JUG', { title: 'Jug', price: 19, quantity: 5 })
+  await shop.runOrThrow('products', 'export', 'export.csv')
+  const csv = readFileSync(join(shop.directory, 'export.csv'), 'utf8')
+
+  await chooseFile(csv.replace('VASE,Old vase,42,', 'VASE,Old vase,44,').replace('JUG,Jug,19,5,', 'JUG,Jug,1.9,8,'))
+  await page.getByRole('button', { name: 'Import 2 products' }).waitFor()
+  await shop.requestOrThrow('DELETE', '/products/VASE')
+  await clickButton('Import 2 products')
+  await page.getByText('Some of these products changed in the meantime').waitFor()
+  t.hasStrict(await shop.requestOrThrow('GET', '/products/JUG'), { price: 19 })
+
+  await clickButton('Import 1 product')
+  await waitForHeading('Import complete')
+  await page.getByText('Quantities left out, because “Update stock from the file” is off: "Jug" 5 → 8').waitFor()
+  t.hasStrict(await shop.requestOrThrow('GET', '/products/JUG'), { price: 1.9, quantity: 5 })
+  t.equal((await shop.request('GET', '/products/VASE')).status, 404)
+
+  await chooseFile(csv.replace(/^VASE,.*\r\n/m, ''))
+  await page.getByText('the "price" of "JUG" is back at its exported value').waitFor()
+  t.equal(await page.getByRole('heading', { level: 1 }).textContent(), 'Nothing to import')
+})
+
 t.test('pasted rows are imported once their columns are chosen', async t => {
   await page.getByRole('link', { name: 'Change file' }).click()
   await assertAccessible(t, 'the start')
@@ -191,6 +216,8 @@ t.test('a stock count without prices changes only the stock, also after an edit 
   const listings = await shop.requestOrThrow('GET', '/listings')
   await page.getByRole('switch', { name: 'Update stock from the file' }).click()
   await shop.requestOrThrow('PUT', '/products', [{ name: 'Plate', title: 'Dinner plate', price: 11 }])
+  await clickButton('Import 1 quantity')
+  await page.getByText('Some of these products changed in the meantime').waitFor()
   await clickButton('Import 1 quantity')
   await waitForHeading('Import complete')
 

@@ -273,15 +273,15 @@ t.test('an import lists each kind of change for the owner', async t => {
     listings: [],
     downloads: [],
     skipNotes: [],
-    reminders: [],
+    reminders: ['quantities ignored (use --counted to apply them): "Green tea" 40 → 39, "Mar 5" 1 → 5'],
     warnings: [],
     lines: [
       'new prices: "Green tea" 5.5 → 6',
       'new titles: "Green tea" → "Green tea, 100 g"',
-      'quantities ignored (use --counted to apply them): "Green tea" 40 → 39, "Mar 5" 1 → 5',
       'new SKUs: "Mar 5" BOOK',
       'new: "Mug"',
       `not in the file, but still for sale: ${JSON.stringify(shop[1]?.title)}, "'=1+1", "Old tea"`,
+      'quantities ignored (use --counted to apply them): "Green tea" 40 → 39, "Mar 5" 1 → 5',
     ],
   })
 })

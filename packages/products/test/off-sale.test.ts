@@ -126,7 +126,7 @@ t.test('a doubtful new product becomes a draft, and a shop that starts from the 
       products.map(({ name, title = name }) => title),
       ['Mug'],
     )
-    t.ok(notes.some(note => note.startsWith(`skipped because they would be drafts (${reason}): `)))
+    t.ok(notes.some(note => note.startsWith(`not added because they would be drafts (${reason}): `)))
   }
 
   t.strictSame(listDrafts(await plan('[{"name":"Odd","price":0}]')), ['Odd'])
@@ -201,4 +201,26 @@ t.test("a draft's error is reported, but doesn't reject the file", async t => {
     [file.errors, file.draftErrors, file.invalidRowCount],
     [[], ['row 3: the price "soon" is not a number'], 1],
   )
+})
+
+t.test("another platform's file doesn't restore a removed size, unless it's the whole catalog", async t => {
+  const shop = { products: teeProducts('S'), archived: teeProducts('M'), listings: [listing('tee', 'Tee', ['TEE-S'])] }
+  const { changes, listings, reminders } = await plan(tees('S', 'M'), shop)
+  t.strictSame([changes, listings, reminders], [[], [], ['stay archived until you restore them: "Tee - M"']])
+  t.strictSame(listNames(await plan(tees('S', 'M'), shop, { removeOthers: true })), ['TEE-M'])
+})
+
+t.test('a shop that starts from the file may reprice a doubtful product, but not in another currency', async t => {
+  const text = 'Name,Price,Delivery\nLP,24,ship\nPDF,14,download\nZine,0,ship\nMP3,$3,download\nCap,$9,ship'
+  t.strictSame((await read(text)).updateOnlyProducts, [
+    { name: 'PDF', price: 14 },
+    { name: 'Zine', price: 0 },
+  ])
+})
+
+t.test('while the currency may be changing, a price that names one is skipped', async t => {
+  for (const price of ['$30', '€30']) {
+    const file = await read(`Name,Price\nLP,24\nCap,${price}`, { currency: 'USD', formerCurrency: 'EUR' })
+    t.strictSame([file.products, file.updateOnlyProducts], [[{ name: 'LP', price: 24 }], []])
+  }
 })

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { formatVariantTitle, pickListingFields } from '@bazaar/contract/store/listing-rules'
 import * as fc from 'fast-check'
 import t from 'tap'
+import { groupForExport } from '../src/export/export-rows.ts'
 import {
   exportProductsCsv,
   formatCsv,
@@ -9,6 +10,7 @@ import {
   openProductFile,
   planImport,
   readProducts,
+  refreshPreview,
 } from '../src/index.ts'
 import { shops, shopUrl } from './random-shops.ts'
 
@@ -23,24 +25,32 @@ async function exportRows({ products, listings }, separator = '.', exportId = 't
   return rows.map(cells => Object.fromEntries(headers.map((header, column) => [header, cells[column]])))
 }
 
-async function planRows(shop, rows, separator = '.') {
+async function planRows(shop, rows, separator = '.', counted = true) {
   const headers = Object.keys(rows[0])
   const csv = formatCsv([headers, ...rows.map(row => headers.map(header => row[header]))], separator)
   const file = readProducts(await openProductFile(Buffer.from(csv), 'edited.csv'), {
     includeDrafts: true,
     allowPartial: true,
     allowStockCount: true,
+    counted,
     shop: { archived: [], ...shop, exportId: 'this shop' },
   })
 
-  const options = { counted: true, fileListings: file.listings, shopListings: shop.listings }
+  const options = {
+    counted,
+    unlimitedNames: file.unlimitedNames,
+    fileListings: file.listings,
+    shopListings: shop.listings,
+  }
   return { file, ...planImport(file.products, shop.products, { ...options, archivedProducts: shop.archived }) }
 }
 
-function applyPlan(shop, { changes, counts, listings }) {
+function applyPlan(shop, { file, changes, counts, listings }) {
+  shop.editedCells = [...(shop.editedCells ?? []), ...file.editedCells]
+
   const findProduct = name => shop.products.find(product => product.name === name)
   for (const change of changes) Object.assign(findProduct(change.name), change)
-  for (const { name, counted } of counts) findProduct(name).quantity = counted
+  for (const { name, counted, seen } of counts) findProduct(name).quantity += counted - seen
 
   for (const { isNew, images, variants, ...members } of listings) {
     Object.assign(
@@ -106,64 +116,148 @@ const listingEdits = [
   ['listing title', 'Typed page', { title: 'Typed page' }],
 ]
 
-t.test(`an older export changes exactly its edited cells, and only once (SEED=${seed})`, async t => {
+const findListing = ({ listings }, name) =>
+  listings.find(({ variants }) => variants.some(variant => variant.name === name))
+
+/** Types into some of a row's cells, and types the exported value back into others. Keeps `edits` up to date. */
+function editRow(generate, { row, exported, edits }) {
+  for (const heading of generate(fc.subarray, [...edits.keys()])) {
+    row[heading] = exported[heading]
+    edits.delete(heading)
+  }
+
+  const renames = exported['option 1 name'] === '' ? [] : [['option 1 name', 'Typed option', {}]]
+  const typed = [productEdits, exported.delivery === '' ? [] : [...listingEdits, ...renames]].flatMap(choices =>
+    generate(fc.subarray, choices, { maxLength: Math.min(2, choices.length) }),
+  )
+  for (const [heading, text, members] of typed) {
+    if (!(heading in row) || exported[heading] === text) continue
+    row[heading] = text
+    edits.set(heading, members)
+  }
+}
+
+/** Makes a row's edits in the `expected` shop. A count applies as the difference from what the preview has `seen`. */
+function expectEdits(expected, { name, siblings, edits }, { counted, seen, rejected }) {
+  const product = expected.products.find(product => product.name === name)
+  const listing = findListing(expected, name)
+  const isActive = expected.products.some(({ name }) => siblings.includes(name) && !rejected.has(name))
+
+  // A page with its only SKU's title follows that title.
+  if (edits.has('title') && listing.options.length === 0 && product?.title === listing.title)
+    listing.title = 'Typed title'
+
+  for (const [heading, members] of edits) {
+    if (productEdits.some(([known]) => known === heading)) {
+      if (product === undefined) continue
+      if (heading !== 'quantity') Object.assign(product, members)
+      else if (counted) product.quantity += members.quantity - seen.get(name)
+    } else if (isActive) {
+      Object.assign(listing, members)
+      if (heading === 'option 1 name') listing.options[0].name = 'Typed option'
+    }
+  }
+}
+
+/** What an export would have now for each product, with the cells of its listing. */
+async function exportCells(shop, separator: string) {
+  if (shop.products.length === 0) return new Map()
+
+  const rows = await exportRows(shop, separator)
+  const variants = groupForExport(shop.products, { ...shop, shopUrl }).flatMap(({ variants }) => variants)
+  const headings = [...listingEdits.map(([heading]) => heading), 'option 1 name']
+  return new Map(
+    rows.map((row, index) => {
+      const first = rows.find(({ listing }) => listing === row.listing)
+      const listingCells = Object.fromEntries(headings.map(heading => [heading, first[heading]]))
+      return [variants[index].product.name, { 'per customer': '', ...row, ...listingCells }]
+    }),
+  )
+}
+
+t.test(`a sheet that is edited and imported several times changes exactly its edited cells (SEED=${seed})`, async t => {
+  const outcomes = new Set()
+
   const property = fc.asyncProperty(shops, fc.gen(), async (original, generate) => {
     const pick = list => generate(fc.constantFrom, ...list)
     const separator = pick(['.', ','])
-    const shop = { ...JSON.parse(JSON.stringify(original)), archived: [] }
-    const rows = await exportRows(shop, separator)
-    const findListing = ({ listings }, name) =>
-      listings.find(({ variants }) => variants.some(variant => variant.name === name))
+    const shop = { ...JSON.parse(JSON.stringify(original)), archived: [], editedCells: [] }
+    const lines = (await exportRows(shop, separator)).map((row, index) => {
+      const { name } = original.products[index]
+      const siblings = findListing(original, name).variants.map(variant => variant.name)
+      return { name, siblings, row, exported: { ...row }, edits: new Map(), imported: new Set() }
+    })
 
-    for (let n = generate(fc.nat, 12); n > 0 && shop.products.length > 0; n--) {
-      const product = pick(shop.products)
-      pick(shopChanges)({ shop, product, listing: findListing(shop, product.name), n })
+    // A file without a valid row is rejected as a whole, so this one gets a spare row that is never applied.
+    const emptyRow = Object.fromEntries(Object.keys(lines[0].row).map(heading => [heading, '']))
+    const spareRow = { ...emptyRow, name: 'SPARE', price: '1' }
+
+    let n = 0
+    const changeShop = (maxCount: number) => {
+      for (let count = generate(fc.nat, maxCount); count > 0 && shop.products.length > 0; count--) {
+        const product = pick(shop.products)
+        pick(shopChanges)({ shop, product, listing: findListing(shop, product.name), n: ++n })
+      }
     }
 
-    const expected = structuredClone(shop)
-    const exported = structuredClone(rows)
-    for (const [index, { name }] of original.products.entries()) {
-      const row = rows[index]
-      const product = expected.products.find(product => product.name === name)
-      const listing = findListing(expected, name)
-      const isActive = findListing(original, name).variants.some(variant =>
-        expected.products.some(({ name }) => name === variant.name),
+    for (let round = generate(fc.nat, 2); round >= 0; round--) {
+      changeShop(8)
+      for (const line of lines) editRow(generate, line)
+
+      const counted = generate(fc.boolean)
+      const sorted = generate(fc.shuffledSubarray, lines, { minLength: lines.length })
+      const createPreview = async shop => {
+        const plan = await planRows(shop, [...sorted.map(({ row }) => row), spareRow], separator, counted)
+        const changes = plan.changes.filter(({ name }) => name !== 'SPARE')
+        return { shop, plan: { ...plan, changes }, file: plan.file }
+      }
+
+      const shown = await createPreview(structuredClone(shop))
+      const seen = new Map(shop.products.map(({ name, quantity }) => [name, quantity]))
+      changeShop(3)
+      const { preview, isChanged } = await refreshPreview(shown, structuredClone(shop), createPreview)
+      const { plan, file } = isChanged ? preview : shown
+      if (isChanged) outcomes.add('shown again')
+
+      const expected = structuredClone(shop)
+      const cellsNow = await exportCells(preview.shop, separator)
+      const isApplied = (heading: string) => counted || heading !== 'quantity'
+      const errors = sorted.map((_, index) =>
+        [...file.errors, ...file.draftErrors].find(error => error.startsWith(`row ${index + 2}: `)),
       )
+      const rejected = new Set(sorted.filter((_, index) => errors[index]).map(({ name }) => name))
+      for (const [index, line] of sorted.entries()) {
+        const error = errors[index]
+        if (/options have changed/.test(error) && line.edits.has('option 1 name')) continue
 
-      const edit = (edits, target) => {
-        for (const [heading, text, members] of generate(fc.subarray, edits, { maxLength: 2 })) {
-          if (!(heading in row) || exported[index][heading] === text) continue
-          row[heading] = text
-          Object.assign(target ?? {}, members)
+        const cells = cellsNow.get(line.name)
+        const typedBack = [...line.imported].filter(heading => !line.edits.has(heading) && isApplied(heading))
+        const isOutdated = cells !== undefined && typedBack.some(heading => cells[heading] !== line.exported[heading])
+        assert.equal(error !== undefined, isOutdated, error)
+        if (isOutdated) {
+          outcomes.add('rejected')
+          continue
+        }
 
-          // A page with its only SKU's title follows that title.
-          const current = shop.products.find(product => product.name === name)
-          if (heading === 'title' && listing.options.length === 0 && current?.title === listing.title)
-            listing.title = text
+        expectEdits(expected, line, { counted, seen, rejected })
+        for (const heading of line.edits.keys().filter(isApplied)) line.imported.add(heading)
+        if (!counted && cells !== undefined && line.edits.has('quantity') && seen.get(line.name) !== 7777) {
+          const reminder = plan.reminders.find(text => text.startsWith('quantities ignored'))
+          assert.match(reminder, new RegExp(` ${seen.get(line.name)} → 7777| more$`))
+          outcomes.add('left out')
         }
       }
 
-      edit(productEdits, product)
-      if (row.delivery === '') continue
+      applyPlan(shop, plan)
+      assert.deepEqual({ ...shop, editedCells: [] }, { ...expected, editedCells: [] })
 
-      edit(listingEdits, isActive ? listing : null)
-      if (row['option 1 name'] !== '' && generate(fc.boolean)) {
-        row['option 1 name'] = 'Typed option'
-        if (isActive) listing.options[0].name = 'Typed option'
-      }
+      const again = (await createPreview(shop)).plan
+      assert.deepEqual([again.changes, again.listings, plan.downloads], [[], [], []])
     }
-
-    const sorted = generate(fc.shuffledSubarray, rows, { minLength: rows.length })
-    const plan = await planRows(shop, sorted, separator)
-    assert.deepEqual([plan.file.errors, plan.file.draftErrors, plan.downloads], [[], [], []])
-    applyPlan(shop, plan)
-    assert.deepEqual(shop, expected)
-
-    const { changes, counts, listings } = await planRows(shop, sorted, separator)
-    assert.deepEqual([changes, counts, listings], [[], [], []])
   })
 
-  await t.resolves(fc.assert(property, { seed, numRuns: Number(process.env.RUNS ?? 200), endOnFailure: true }))
+  await t.resolves(fc.assert(property, { seed, numRuns: Number(process.env.RUNS ?? 60), endOnFailure: true }))
+  t.strictSame([...outcomes].sort(), ['left out', 'rejected', 'shown again'])
 })
 
 function createShop() {
@@ -327,45 +421,25 @@ const describeOptions = ({ listings: [tee] }) => [
   tee.variants.map(({ values }) => values.join()),
 ]
 
-t.test('an edit stays with its option if the shop has moved that option since the export', async t => {
-  const renamed = { ...redMedium, 'option 2 value': 'Medium' }
-  const reordered = { ...redSmall, 'option 2 name': 'Fit', 'option 2 order': 'L\nM\nS' }
+const optionsChanged = "the product's options have changed since the export; edit a new export"
 
-  for (const [order, rows, options, variants] of [
-    [
-      [1, 0],
-      [redSmall, renamed, redLarge],
-      ['Size: S,Medium,L', 'Color: Red'],
-      ['S,Red', 'Medium,Red', 'L,Red'],
-    ],
-    [[1, 0], [renamed], ['Size: S,Medium,L', 'Color: Red'], ['S,Red', 'Medium,Red', 'L,Red']],
-    [
-      [1, 0],
-      [reordered, redMedium],
-      ['Fit: L,M,S', 'Color: Red'],
-      ['S,Red', 'M,Red', 'L,Red'],
-    ],
-    [[1], [redSmall, renamed, redLarge], ['Size: S,Medium,L'], ['S', 'Medium', 'L']],
-  ]) {
-    const shop = createTwoOptionShop(order)
-    applyPlan(shop, await planRows(shop, rows))
-    t.strictSame(describeOptions(shop), [options, variants])
-
-    const { file, listings } = await planRows(shop, rows)
-    t.strictSame([file.errors, listings], [[], []], 'a second import changes nothing')
-  }
-})
-
-t.test('a copied row follows the options that the shop has moved', async t => {
+t.test('if the shop has moved the options, a row that edits one is rejected, and other edits are imported', async t => {
+  const repriced = { ...redLarge, price: '7', quantity: '2' }
   const copy = { ...redLarge, name: 'TEE-XL', title: 'Tee - XL', 'option 2 value': 'XL' }
-  for (const rows of [
-    [redSmall, copy],
-    [redSmall, { ...copy, [checksums]: '' }],
-  ]) {
-    t.strictSame(describeOptions(await planRows(createTwoOptionShop([1, 0]), rows)), [
-      ['Size: S,M,L,XL', 'Color: Red'],
-      ['S,Red', 'M,Red', 'L,Red', 'XL,Red'],
-    ])
+
+  for (const order of [[1, 0], [1]]) {
+    for (const row of [
+      { ...redMedium, 'option 2 value': 'Medium', price: '3' },
+      { ...redSmall, 'option 2 order': 'L\nM\nS', category: 'Shirts' },
+      copy,
+      { ...copy, [checksums]: '' },
+    ]) {
+      const { file, changes, counts, listings } = await planRows(createTwoOptionShop(order), [row, repriced])
+      t.strictSame(
+        [file.errors, changes, counts, listings],
+        [[`row 2: ${optionsChanged}`], [{ name: 'TEE-L', price: 7 }], [{ name: 'TEE-L', counted: 2, seen: 1500 }], []],
+      )
+    }
   }
 })
 
@@ -373,7 +447,7 @@ t.test('a row that edits an option that the shop has removed is skipped', async 
   const rows = [redSmall, { ...redMedium, 'option 1 value': 'Blue' }]
   const { file, listings } = await planRows(createTwoOptionShop([1]), rows)
   t.strictSame(listings, [])
-  t.strictSame(file.errors, ["row 3: the product's options have changed since the export; edit a new export"])
+  t.strictSame(file.errors, [`row 3: ${optionsChanged}`])
 })
 
 t.test('options that the seller swaps or removes in the file change only once', async t => {
@@ -400,7 +474,94 @@ t.test('options that the seller swaps or removes in the file change only once', 
     applyPlan(shop, await planRows(shop, rows))
     t.strictSame(describeOptions(shop), describeOptions(createTwoOptionShop(order)))
 
-    const { file, listings } = await planRows(shop, rows)
-    t.strictSame([file.errors, listings], [[], []])
+    // The shop has closed the gap that an emptied first option leaves, so the file's numbers are then outdated.
+    if (columns[0] === 2) await t.rejects(planRows(shop, rows), { message: new RegExp(`^row 2: ${optionsChanged}`) })
+    else t.strictSame((await planRows(shop, rows)).lines, ['not in the file, but still for sale: "Mug"'])
   }
+})
+
+t.test('a cell that is typed back rejects its row, but the same file and other changes in the shop do not', async t => {
+  const shop = createShop()
+  const mistyped = { ...mug, price: '0.95', quantity: '44' }
+  applyPlan(shop, await planRows(shop, [medium, mistyped]))
+  shop.products[3].title = 'Big mug'
+  t.strictSame((await planRows(shop, [medium, mistyped])).file.errors, [])
+
+  const rejection = heading =>
+    `row 3: the "${heading}" of "MUG" is back at its exported value after an import changed it; edit a new export`
+  const { file, changes, listings } = await planRows(shop, [medium, { ...mistyped, price: '9.50', category: 'Cups' }])
+  t.strictSame([file.errors, changes, listings], [[rejection('price')], [], []])
+
+  const recounted = [medium, { ...mistyped, quantity: '4' }]
+  t.strictSame((await planRows(shop, recounted)).file.errors, [rejection('quantity')])
+  t.strictSame((await planRows(shop, recounted, '.', false)).file.errors, [], 'unless the quantity is left out')
+})
+
+t.test("a row whose SKU was replaced is rejected, unless it's a copy or gives a product its first SKU", async t => {
+  const rejection = "row 3: a spreadsheet can't change a SKU; undo that, or change the title too to add a new product"
+  for (const row of [small, mug]) {
+    const { file, changes, listings } = await planRows(createShop(), [medium, { ...row, name: 'NEW', category: 'New' }])
+    t.strictSame([file.errors, changes, listings], [[rejection], [], []])
+  }
+
+  for (const rows of [
+    [{ ...mug, name: 'NEW' }, mug],
+    [{ ...mug, name: 'NEW', title: 'Cup' }],
+    [{ ...large, name: 'NEW', 'option 1 value': 'XL' }],
+  ]) {
+    t.hasStrict((await planRows(createShop(), rows)).changes, [{ name: 'NEW' }])
+  }
+
+  const { name, ...withoutSku } = mug
+  t.strictSame((await planRows(createShop(), [{ ...withoutSku, price: '3' }])).changes, [{ name, price: 3 }])
+
+  const shop = { products: [{ name: 'Vase', price: 5, quantity: 1 }, createShop().products[3]], listings: [] }
+  const [vase] = await exportRows(shop)
+  t.strictSame((await planRows(shop, [{ ...vase, name: 'V1' }])).changes, [{ name: 'Vase', sku: 'V1' }])
+})
+
+t.test("an emptied cell that doesn't remove anything is named", async t => {
+  const shop = createShop()
+  shop.products[0].perCustomer = 2
+  shop.listings[0].images = [{ id: 'a', url: 'images/a' }]
+  shop.listings[0].variants[0].image = 'a'
+  const [first, second] = await exportRows(shop)
+  t.strictSame((await planRows(shop, [first, second])).reminders, [])
+
+  const reminder = (field, name) => `the shop keeps its ${field}, because an empty cell doesn't remove that: "${name}"`
+  for (const [heading, field, name] of [
+    ['per customer', 'purchase limit', 'Tee - S'],
+    ['image URLs', 'image URLs', 'Tee'],
+    ['variant image URL', '"variant image URL"', 'TEE-S'],
+    ['title', '"title"', 'TEE-S'],
+    ['quantity', '"quantity"', 'TEE-S'],
+  ]) {
+    const { file, reminders, changes, listings } = await planRows(shop, [{ ...first, [heading]: '' }, second])
+    t.strictSame([changes, listings, [...reminders, ...file.reminders]], [[], [], [reminder(field, name)]])
+  }
+
+  const plain = await planRows(shop, [{ SKU: 'TEE-S', Price: '1200', Limit: '' }])
+  t.strictSame(plain.reminders, [reminder('purchase limit', 'Tee - S')])
+})
+
+t.test('a preview is shown again only if its products have changed in the meantime, other than in stock', async t => {
+  const createPreview = async shop => {
+    const plan = await planRows(shop, [{ ...mug, price: '3', quantity: '9' }])
+    return { shop, plan, file: plan.file }
+  }
+  const refresh = async change => {
+    const [first, latest] = [0, 1].map(() => ({ ...createShop(), archived: [] }))
+    first.products[3].counts = 1
+    Object.assign(latest.products[3], { quantity: 1, counts: 2 })
+    change(latest)
+
+    const { preview, isChanged } = await refreshPreview(await createPreview(first), latest, createPreview)
+    return [isChanged, preview.plan.counts]
+  }
+
+  const counts = [{ name: 'MUG', counted: 9, seen: 4, ifCounts: 1, allowShortage: true }]
+  t.strictSame(await refresh(() => {}), [false, counts])
+  t.strictSame(await refresh(({ products }) => (products[0].price = 1)), [false, counts])
+  t.strictSame(await refresh(({ products }) => (products[3].price = 1)), [true, counts])
+  t.strictSame(await refresh(({ products, archived }) => archived.push(products.pop())), [true, []])
 })

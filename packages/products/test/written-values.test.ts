@@ -75,3 +75,66 @@ t.test("a workbook's SKU has the zeros that the sheet shows", async t => {
   const withoutZeros = { name: '42', title: 'Füchsin & Co', price: 9, quantity: 3 }
   t.strictSame(planImport(products.slice(0, 1), [withoutZeros], {}).changes, [{ name: '42', sku: '00042' }])
 })
+
+t.test('rows that mixed inch marks would join are rejected', async t => {
+  const error =
+    'row 2: quotation marks join this row with the next; end a quoted value with a quotation mark, and double each one inside it'
+  for (const rows of [
+    ['SKU;Name;Price;Stock', 'P;"Pipe 10"";9.50;12', 'S;Saw 12";8;4', 'Nail;;1;3'],
+    ['SKU;Name;Price;Stock', 'P;"Pipe 10;9.50;12', 'F;File;2;2', 'S;Saw 12";8;4', 'Nail;;1;3'],
+    ['SKU;Price;Stock;Name', 'P;9.50;12;"Pipe 10""', 'S;8;4;Saw 12"', 'Nail;1;3;'],
+  ]) {
+    for (const separator of [';', ',', '\t']) {
+      const { products, errors } = await read(rows.join('\r\n').replaceAll(';', separator))
+      t.strictSame([products, errors], [[{ name: 'Nail', price: 1, quantity: 3 }], [error]])
+    }
+  }
+
+  for (const text of [
+    'Name,Price,Description\nTee,9,"Soft\nSizes 8, 10, 12"',
+    'Name,Description,Price\nTee,"Soft, warm\nRed, 12""",9',
+  ]) {
+    t.strictSame((await read(text)).errors, [], 'a description may have several lines')
+  }
+})
+
+t.test('lower prices under an unknown heading for a sale must be chosen or declined', async t => {
+  for (const heading of [
+    'PrecioRebaja',
+    'Precio de oferta',
+    'Special price',
+    'Sonderpreis',
+    'Prix soldé',
+    'Prezzo scontato',
+  ]) {
+    const opened = await openProductFile(Buffer.from(`Name,Price,${heading}\nScarf,40,25\nBelt,18,`), 'products.csv')
+    const readPrices = (role?: string) =>
+      readProducts(opened, { allowPartial: true, overrides: new Map(role && [[heading, role]]) }).products.map(
+        ({ price }) => price,
+      )
+
+    const hint = new RegExp(
+      `^the column "${heading}" may have sale prices; .*"${heading}=sale price".*"${heading}=not used"`,
+    )
+    t.throws(() => readPrices(), hint)
+    t.strictSame(readPrices('sale price'), [25, 18])
+    t.strictSame(readPrices('not used'), [40, 18])
+    t.match(readProducts(opened).warnings[0], hint, 'a shop still starts from the file')
+  }
+
+  for (const [heading, price] of [
+    ['Wholesale price', 25],
+    ['Discount', 5],
+    ['Price before discount', 50],
+    ['Special price', 0],
+  ]) {
+    t.strictSame((await read(`Name,Price,${heading}\nScarf,40,${price}`)).products, [{ name: 'Scarf', price: 40 }])
+  }
+})
+
+t.test("a product's unit isn't proposed as its stock", async t => {
+  for (const heading of ['Unit', 'Einheit', 'Mengeneinheit', 'Unité', 'Unidad', 'Eenheid']) {
+    t.equal((await read(`Name,Price,${heading}\nScarf,40,1\nBelt,18,6`)).stockHint, null, heading)
+  }
+  t.match((await read('Name,Price,Einheiten\nScarf,40,1\nBelt,18,6')).stockHint, /^the stock may be in "Einheiten"/)
+})

@@ -56,15 +56,11 @@ export async function saveColumnMappings(dataDirectory: string, overrides: Colum
   await writeFileAtomic(localFilePath(dataDirectory, 'columnMappings'), JSON.stringify(mappings))
 }
 
-/** Reads a product file. If it's invalid, throws a `ClusterError` (`PRODUCTS_UNREADABLE`) that lists the problems. */
-export async function readProductFile(path: string, options: ProductFileOptions = {}): Promise<ProductFile> {
-  return parseProductFile(await readProductBytes(path), path, options)
-}
-
 export function readProductBytes(path: string): Promise<Buffer> {
   return readFileWithLimit(path).catch(error => throwUnreadable(path, error))
 }
 
+/** If the file is invalid, throws a `ClusterError` (`PRODUCTS_UNREADABLE`) that lists the problems. */
 export async function parseProductFile(
   bytes: Uint8Array,
   path: string,

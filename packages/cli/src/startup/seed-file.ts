@@ -2,10 +2,12 @@ import { fork } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { once } from 'node:events'
 import { ClusterError } from '@bazaar/cluster'
+import type { SeedProduct } from '@bazaar/contract'
 import type { FileColumn, ProductFile } from '@bazaar/products'
 import { type ProductFileOptions, parseProductFile, readProductBytes } from '../products/product-file.ts'
 
-interface SeedFile extends Pick<ProductFile, 'products' | 'skippedProducts' | 'notes'> {
+interface SeedFile extends Pick<ProductFile, 'skippedProducts' | 'notes'> {
+  products: SeedProduct[]
   hasListings: boolean
   digest: string
 }
@@ -47,8 +49,8 @@ export async function readSeedFile(path: string, options: ProductFileOptions): P
 export function serveSeedFile(): void {
   process.on('message', async ({ bytes, path, options }: ReadRequest) => {
     const result: ReadResult = await parseProductFile(bytes, path, options).then(
-      ({ products, skippedProducts, notes, warnings, stockHint, listings, columns }) => ({
-        products,
+      ({ products, updateOnlyProducts, skippedProducts, notes, warnings, stockHint, listings, columns }) => ({
+        products: [...products, ...updateOnlyProducts.map(product => ({ ...product, isUpdateOnly: true as const }))],
         skippedProducts,
         notes: [...notes, ...warnings.concat(stockHint ?? []).map(warning => `warning: ${warning}`)],
         hasListings: listings.length > 0,

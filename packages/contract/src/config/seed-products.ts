@@ -10,6 +10,8 @@ export const SeedProduct = strictObject({
   title: Type.Optional(Name),
   sku: Type.Optional(Name),
   perCustomer: Type.Optional(Quantity),
+  /** Set if a new product would be a draft. The row then applies only to a product that the shop already has. */
+  isUpdateOnly: Type.Optional(Type.Literal(true)),
 })
 
 export type SeedProduct = Static<typeof SeedProduct>

@@ -11,6 +11,7 @@ import {
   parseChecksums,
   type RowChecksums,
 } from '../table/checksums.ts'
+import type { ProductField } from '../table/export-formats.ts'
 import { getHeaderNumber } from '../table/groups.ts'
 import type { ProductRow, ProductTable } from '../table/table.ts'
 
@@ -21,6 +22,8 @@ export interface CurrentShop {
   products: readonly ShopProduct[]
   archived: readonly ShopProduct[]
   listings: readonly ShopListing[]
+  /** The keys of the cells that earlier imports have found edited. See `getCellKey`. */
+  editedCells?: readonly string[] | undefined
 }
 
 /** The index of each of the export's columns that the file still has. */
@@ -36,6 +39,16 @@ export interface ExportedRow {
   isOriginal: boolean
   /** Without checksums, every column counts as edited. */
   edited: ReadonlySet<CheckedColumn>
+  isRejected?: true
+}
+
+export const isEdited = ({ edited }: ExportedRow, field: ProductField): boolean =>
+  [...edited].some(column => column.field === field)
+
+/** A rejected row loses its edits, because its listing would otherwise still get those that concern all variants. */
+export function rejectRow(exported: ExportedRow, reason: string): ExportedRow {
+  const row = { ...exported.row, rowError: exported.row.rowError ?? reason }
+  return { ...exported, row, edited: new Set(), isRejected: true }
 }
 
 export function findColumnPlaces({ columns, headers }: ProductTable): ColumnPlaces {

@@ -113,12 +113,15 @@ export class OffSalePlanner {
     return [...(isNamedActive ? [named] : []), ...this.#findOwners(activeNames)]
   }
 
-  /** A size that is archived but still belongs to an active product isn't one that the file adds. */
-  #planArchivedSize(name: string, { options }: ImportedListing): void {
+  /**
+   * A size that is archived but still belongs to an active product isn't one that the file adds. Another platform's
+   * file adds none either, because it doesn't know which sizes the seller has removed here.
+   */
+  #planArchivedSize(name: string, { options, gaps }: ImportedListing): void {
     const owner = this.#listingsBySku.get(name)
     const isAdded = options.length > 0 && (owner === undefined || !this.#hasActiveSku(owner))
 
-    if (!this.#restoresAll && (!isAdded || this.#getDoubt(name))) this.#skip(name, archivedLabel)
+    if (!this.#restoresAll && (!isAdded || gaps.isFromPlatform || this.#getDoubt(name))) this.#skip(name, archivedLabel)
     else if (isAdded) this.#rejoining.add(name)
   }
 

@@ -1,5 +1,6 @@
 import { removeImageExtension } from '@bazaar/contract/store/image-rules'
 import { maxListingImages } from '@bazaar/contract/store/listing-rules'
+import { describeEmptyCell, fieldLabels, phrase } from '../model/phrase.ts'
 import type { ImportedListing, PlannedImage, PlannedListing, ShopListing } from '../model/types.ts'
 import { type ImportNote, quoteValue } from '../model/validation.ts'
 
@@ -9,6 +10,7 @@ export class ImagePlanner {
   readonly #replaceImages: boolean
   readonly #notes: ImportNote[]
 
+  /** `notes` gets the listings that keep their images although the file has others, or none. */
   constructor(shopListings: readonly ShopListing[], replaceImages: boolean, notes: ImportNote[]) {
     const images = shopListings.flatMap(listing => listing.images)
     this.#idsByPath = new Map(images.map(({ id, url }) => [url.replace(/^\.?\//, ''), id]))
@@ -41,8 +43,10 @@ export class ImagePlanner {
     return isReplaced ? { variants, images: fileImages } : { variants }
   }
 
-  #shouldReplace({ format, title }: ImportedListing, fileImages: PlannedImage[], currentIds: string[]): boolean {
+  #shouldReplace({ format, title, gaps }: ImportedListing, fileImages: PlannedImage[], currentIds: string[]): boolean {
     const keys = fileImages.map(getKey)
+    const isEmptied = keys.length === 0 && gaps.gallery === 'empty' && currentIds.length > 0
+    if (isEmptied) this.#notes.push([describeEmptyCell(fieldLabels.images), quoteValue(title)])
     if (keys.length === 0 || keys.join() === currentIds.join()) return false
     if (this.#replaceImages || format === 'bazaar') return true
 
@@ -50,7 +54,7 @@ export class ImagePlanner {
     if (keys.every(key => currentIds.includes(key))) return false
     if (keys.length > currentIds.length || fileImages.some(image => 'id' in image)) return true
 
-    this.#notes.push(['existing images kept (use --replace-images to replace them)', quoteValue(title)])
+    this.#notes.push([phrase('existing images kept (use --replace-images to replace them)'), quoteValue(title)])
     return false
   }
 

@@ -36,11 +36,12 @@ export function planListings(
   { retitled, active, gone, replaceImages }: ListingPlanOptions,
   notes: ImportNote[],
   warnings: ImportNote[],
+  reminders: ImportNote[],
 ): ListingPlan {
   const matches = matchListings(fillGaps(fileListings, shopListings, { retitled, active }, warnings), shopListings)
   const fileSkus = new Set(fileListings.flatMap(({ variants }) => variants.map(({ name }) => name)))
   const ids = new ListingIdAllocator(shopListings.map(({ id }) => id))
-  const images = new ImagePlanner(shopListings, replaceImages, notes)
+  const images = new ImagePlanner(shopListings, replaceImages, reminders)
   const listings: PlannedListing[] = []
 
   for (const { imported, existing } of matches) {

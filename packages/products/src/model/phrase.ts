@@ -32,3 +32,6 @@ export const fieldLabels = {
   extraShipping: phrase('extra shipping'),
   taxCode: phrase('tax code'),
 }
+
+export const describeEmptyCell = (field: string): string =>
+  phrase("the shop keeps its {field}, because an empty cell doesn't remove that", { field })

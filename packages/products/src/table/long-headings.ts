@@ -68,7 +68,8 @@ const otherNumberPattern = new RegExp(
   anyOf(`cost kost cout custo(?!m) revient einstand purchas buy wholesale supplier fournisseur einkauf ^ek achat compra
     acquisto inkoop ^m(?:in|ax|oq) m(?:ini?|ax)$ minim maxim ^low order alert safety sicherheit securit segur sicurezz
     veiligheid melde target ^soll forecast expected projected prognos prev[iu] pronost aterme virtu verwacht incoming
-    committed unavailable reserv sold value weight gewicht poids peso year code ^id id$ ${standardPrice}`),
+    committed unavailable reserv sold(?!e) value weight gewicht poids peso year code ^id id$ ${standardPrice}
+    ^(?:base|sales|stock|basis|mengen|lager|verkaufs)?(?:unit[ea]?|unidade?|einheit|eenheid)$`),
 )
 
 const isCurrency = (word: string): boolean => currencyCodes.has(word) || /^(?:euros?|eur|usd|gbp|\p{Sc})$/iu.test(word)
@@ -85,6 +86,14 @@ export function isMoneyHeading(heading = ''): boolean {
   const isPrice = likelyPatterns.price.test(letters) && !likelyPatterns.quantity.test(letters)
   return isPrice || (heading.match(/\p{L}+|\p{Sc}/gu) ?? []).some(isCurrency)
 }
+
+const salePricePattern = new RegExp(
+  `^(?=.*${priceNoun}).*${anyOf(`sale(?!s) special discount offer promo reduced clearance sonder angebot aktion reduziert
+    rabatt solde reduit remise rebaj oferta especial descuento scontat saldo desconto actie aanbieding korting`)}`,
+)
+
+export const isSalePriceHeading = (heading: string): boolean =>
+  salePricePattern.test(toLetters(heading)) && !isOtherNumberHeading(heading)
 
 export const isNetPriceHeading = (heading: string): boolean => netPricePattern.test(toLetters(heading))
 

@@ -34,6 +34,7 @@ export async function fetchLoadedShopInfo(): Promise<ShopInfo> {
 export interface ImportCatalog extends ProductsAndListings {
   archived: Product[]
   exportId: string | null
+  editedCells?: string[]
   soldInTestMode: ReadonlySet<string>
 }
 
@@ -46,7 +47,7 @@ export async function fetchImportCatalog(): Promise<ImportCatalog> {
     apiGet('/store').then(store => fetchSoldInTestMode(store.data, fetchSalesSince)),
     syncProducts(),
   ])
-  return { ...catalog, archived: listRestorableProducts(), exportId: data.exportId, soldInTestMode }
+  return { ...catalog, ...data, archived: listRestorableProducts(), soldInTestMode }
 }
 
 /** An archived sample's stock was never real, so a product with its name counts as new. */
