@@ -119,7 +119,7 @@ t.test(
       const output = await ownShop.runOrThrow('status')
       return /s behind: \S+ was on another disk/.test(output) && output
     })
-    t.match(status, /backup-failed: .* accept this one with: rm \S+backup-disk\.json$/m)
+    t.match(status, /backup-failed: .* from now on, run: rm \S+backup-disk\.json$/m)
     t.strictSame(
       listBackups(mountPoint),
       hiddenFiles.filter(name => name.endsWith('.jsonl')),

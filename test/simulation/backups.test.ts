@@ -1,6 +1,6 @@
 /** Runs the real backup job, change sender and restore in one process, on a manual clock, against a seeded mishap. */
 import { randomUUID } from 'node:crypto'
-import { globSync, mkdirSync, rmSync } from 'node:fs'
+import { globSync, mkdirSync, rmSync, truncateSync } from 'node:fs'
 import { join } from 'node:path'
 import { writeBackup } from '@bazaar/backup'
 import { encodeLogEvent, encodeLogLine, Notifier } from '@bazaar/contract'
@@ -17,7 +17,7 @@ import { getModelRuns } from '../support/model-runs.ts'
 import { createTempDirectory } from '../support/temp-directory.ts'
 import { Random } from './random.ts'
 
-const { seed, numRuns } = getModelRuns(2)
+const { seed, numRuns } = getModelRuns(3)
 const minuteMs = 60_000
 const stepsPerRun = 25
 
@@ -158,10 +158,15 @@ for (let run = seed; run < seed + numRuns; run++) {
     const events = {
       'the bucket is emptied': () => remove(list('*')),
       'the newest backup is deleted': () => remove(list('*.jsonl').slice(-1)),
+      'the newest backup is cut short': () => truncateSync(join(bucket, list('*.jsonl').at(-1)), 10),
       'the newest folder is deleted': () => remove(list('*.changes').slice(-1)),
       'a change file is deleted': () => remove([random.pick(list('*/*').slice(-4))]),
       'an old server boots for a minute': () => runCopy(oldServer.copy(), 60),
       'a copy runs for ten minutes': () => runCopy(shop.copy(), 600),
+      'a copy runs briefly, and the shop then outsells it': async () => {
+        await runCopy(shop.copy(), 40)
+        await sellFor(300, shop)
+      },
       'the shop restarts': () => {
         shop.kill()
         shop.start()
@@ -228,4 +233,29 @@ t.test('two copies that keep running answer each other once an hour, and both ha
     t.equal(shop.fullBackups, 2)
     t.ok((await shop.system.listAlerts()).some(({ kind }) => kind === 'backup-conflict'))
   }
+})
+
+t.test('a shop that restarts while it may not answer a copy goes on storing its changes', async t => {
+  const bucket = createTempDirectory()
+  const shop = new Shop(bucket)
+  shop.start()
+  t.teardown(() => shop.kill())
+  await pass(minuteMs)
+
+  for (const oldServer of [shop.copy(), shop.copy()]) {
+    shop.sell()
+    await pass(minuteMs)
+    oldServer.start()
+    await pass(minuteMs)
+    oldServer.kill()
+    shop.sell()
+    await pass(5 * minuteMs)
+  }
+
+  shop.kill()
+  shop.start()
+  shop.sell()
+  await pass(minuteMs)
+  t.equal(shop.fullBackups, 2)
+  t.equal(globSync(`*-000003-*.changes/*Z-${shop.lines.length}-*`, { cwd: bucket }).length, 1)
 })

@@ -35,8 +35,8 @@ t.test("an unmounted disk is refused until the owner accepts the data's disk", {
   t.equal(await check(), 'accepted', 'an empty disk, as after a swap')
 
   unmount()
-  const problem = `${path} was on another disk, and is now on the shop's own, without the last backup`
-  const refusal = `${problem}; mount its disk, or accept this one with: rm ${savedFile}`
+  const problem = `${path} was on another disk, but is now on the data directory's disk and lacks the last backup`
+  const refusal = `${problem}; mount the backup disk, or, to back up here from now on, run: rm ${savedFile}`
   t.equal(await check(), refusal)
 
   mkdirSync(path)

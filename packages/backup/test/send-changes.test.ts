@@ -30,7 +30,9 @@ function createShop(t: Test, Destination = DirectoryBucket) {
       base,
       previous: null,
       isCheckDue: false,
+      baseBytes: 0,
       otherBaseNames: [],
+      knownEnds: [],
       ...fields,
     })
   const addBackup = (name: string) => writeFileSync(join(directory, name), '')
@@ -56,13 +58,20 @@ t.test("a shop doesn't continue its backup once another history has continued a 
   for (const name of [nameBackup(1), nameBackup(4, 'b'), nameBackup(5)]) addChanges(name)
   t.strictSame(
     await send(),
-    { last: null, newer: { backups, hasChanges: false } },
+    { last: null, knownEnds: [], newer: { backups, hasChanges: false } },
     "older, unverified, deleted, and other shops' backups don't stop it",
   )
 
   addChanges(nameBackup(3))
-  t.strictSame(await send(), { needsBackup: 'a restore would take a newer one', newer: { backups, hasChanges: true } })
-  t.strictSame(await send({ otherBaseNames: [nameBackup(3)] }), { last: null, newer: noNewer }, 'one place, two names')
+  t.strictSame(await send(), {
+    needsBackup: 'a newer one has changes of its own',
+    newer: { backups, hasChanges: true },
+  })
+  t.strictSame(
+    await send({ otherBaseNames: [nameBackup(3)] }),
+    { last: null, knownEnds: [], newer: noNewer },
+    'one place, two names',
+  )
 })
 
 t.test("a shop doesn't begin or continue a run if another run ends at an entry that its log lacks", async t => {
@@ -71,10 +80,11 @@ t.test("a shop doesn't begin or continue a run if another run ends at an entry t
   for (const [changeEnd, expected] of [
     [end => end, undefined],
     [end => ({ ...end, checksum: end.checksum + 1 }), needsBackup],
-    [end => ({ ...end, index: end.index + 1 }), needsBackup],
+    [end => ({ ...end, index: end.index + 4 }), needsBackup],
   ]) {
     const { addEntry, send, addChanges } = createShop(t)
     const end = addEntry()
+    for (let count = 0; count < 3; count++) addEntry()
     const { last } = await send()
     addChanges(nameBackup(2), changeEnd(end))
 
@@ -99,8 +109,9 @@ for (const [place, Destination, fields] of [
     const { last } = await send({ previous, ...fields })
     t.hasStrict(last, { number: 1, end: previous.end })
 
+    t.equal((await send({ previous: last, baseBytes: 1, ...fields })).needsBackup, 'the last one is gone or damaged')
     remove(nameBackup(2))
-    t.equal((await send({ previous: last, ...fields })).needsBackup, 'the last one is no longer there')
+    t.equal((await send({ previous: last, ...fields })).needsBackup, 'the last one is gone or damaged')
   })
 }
 

@@ -26,21 +26,24 @@ export function findDisk(path: string, dataDirectory: string): Disk {
   return device === getDevice('/') ? 'system' : 'separate'
 }
 
-/** A directory that has the last backup was moved on purpose. Older backups may have been hidden under the mount. */
+/**
+ * Throws if the directory has left its disk. If it has the last backup, the owner moved it on purpose. An older backup
+ * proves nothing, because it may have been under the mount point all along.
+ */
 export async function assertDiskIsMounted(path: string, dataDirectory: string, lastBackupName?: string): Promise<void> {
   const disk = findDisk(path, dataDirectory)
   if (disk === 'separate' || (lastBackupName !== undefined && existsSync(join(path, lastBackupName)))) return
 
   const file = localFilePath(dataDirectory, 'backupDisk')
-  const fix = `mount its disk, or accept this one with: rm ${shellQuote(file)}`
+  const fix = `mount the backup disk, or, to back up here from now on, run: rm ${shellQuote(file)}`
   const saved = await readJsonFile<SavedDisk | null>(file, null).catch(error => {
     throw new DestinationError('other', `${error.message}, so ${path} may be on the wrong disk; ${fix}`)
   })
   if (saved?.path !== path || saved.server !== (await identifyServer(dataDirectory))) return
   if (saved.disk === disk || saved.disk === 'data') return
 
-  const place = disk === 'data' ? "the shop's own" : 'the system disk'
-  const problem = `${path} was on another disk, and is now on ${place}, without the last backup`
+  const place = disk === 'data' ? "the data directory's disk" : 'the system disk'
+  const problem = `${path} was on another disk, but is now on ${place} and lacks the last backup`
   throw new DestinationError('missing-bucket', `${problem}; ${fix}`)
 }
 

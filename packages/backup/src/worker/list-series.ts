@@ -5,7 +5,7 @@ import type { BackupDestination } from '../destinations/destination.ts'
 import type { ChangesTask, NewerBackups } from './tasks.ts'
 
 export interface SeriesListing {
-  /** Whether the backup that the changes continue is still there. */
+  /** Whether the backup that the changes continue is still there, and has its size. */
   readonly hasBase: boolean
   /** That backup's change files. The one that reaches furthest comes first. */
   readonly files: readonly ChangeFile[]
@@ -14,7 +14,7 @@ export interface SeriesListing {
 
 export async function listSeries(
   destination: BackupDestination,
-  { base: { name: baseName }, otherBaseNames }: Pick<ChangesTask, 'base' | 'otherBaseNames'>,
+  { base: { name: baseName }, baseBytes, otherBaseNames }: Pick<ChangesTask, 'base' | 'baseBytes' | 'otherBaseNames'>,
 ): Promise<SeriesListing> {
   const listChanges = (name: string) => listChangeFiles(destination.openFolder(getChangeFolderName(name)))
   const base = parseStoredBackup({ name: baseName, bytes: 0 })
@@ -26,7 +26,7 @@ export async function listSeries(
   let hasChanges = false
   for (const { name } of newer) hasChanges ||= (await listChanges(name)).length > 0
 
-  const hasBase = stored.some(({ name }) => name === baseName)
+  const hasBase = stored.some(({ name, bytes }) => name === baseName && bytes === baseBytes)
   const files = hasBase ? await listChanges(baseName) : []
   return { hasBase, files, newer: { backups: newer.map(toListEntry), hasChanges } }
 }

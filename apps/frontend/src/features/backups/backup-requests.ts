@@ -5,7 +5,7 @@ import type { BackupProgressRecord } from './progress-record.ts'
 import { mayAnswerCopy, mayRetryEarly, requestEarlyRetry } from './schedule.ts'
 import type { BackupTaskRunner } from './worker-process.ts'
 
-/** The most backups of another copy that the progress gets between two full backups. Only an alert uses them. */
+/** How many of another copy's backups are remembered for the alert. */
 const maxForeignBackups = 100
 
 export interface BackupRequestDeps {
@@ -13,6 +13,13 @@ export interface BackupRequestDeps {
   readonly progress: BackupProgressRecord
   readonly runTask: BackupTaskRunner
   readonly wallClock: () => number
+}
+
+interface Conflict {
+  /** The newer backups of another copy, which raise an alert. */
+  readonly foreign: readonly BackupListEntry[]
+  /** Whether the changes are still being stored. Only then can the backup wait. */
+  readonly isRunGoingOn: boolean
 }
 
 /** Asks for the full backups that changes wait for, without sending a destination one backup after another. */
@@ -24,14 +31,12 @@ export class BackupRequests {
   }
 
   /**
-   * Does nothing if a backup is running or due, or if one has been made since `unusableName`.
-   *
-   * @param foreign the newer backups of another copy, which raise an alert
+   * Asks for a full backup to replace `unusableName`, unless one is running, is due, or has already replaced it.
    */
   async request(
     destination: ConfiguredDestination,
     unusableName: string | undefined,
-    foreign: readonly BackupListEntry[] = [],
+    { foreign, isRunGoingOn }: Conflict = { foreign: [], isRunGoingOn: false },
   ): Promise<void> {
     const { progress, wallClock } = this.#deps
     const { key } = destination
@@ -43,7 +48,7 @@ export class BackupRequests {
     if (state === 'failed') return this.retryIfWorking(destination)
 
     const isAnswer = foreign.length > 0
-    if (isAnswer && !mayAnswerCopy(current, wallClock())) return
+    if (isAnswer && isRunGoingOn && !mayAnswerCopy(current, wallClock())) return
     await progress.update(key, latest => ({
       ...latest,
       isRequested: true,

@@ -186,7 +186,7 @@ t.test('changes that were sent after a bucket lost its backup count as waiting s
   shop.placeOrder()
   await shop.clock.advance(300_500)
 
-  t.hasStrict(shop.sender.backlog, { lagSeconds: 300, problem: 'it needs a new backup, because it is gone' })
+  t.hasStrict(shop.sender.backlog, { lagSeconds: 300, problem: 'a new full backup is needed, because it is gone' })
   t.equal((await shop.progress.get('disk')).isRequested, true)
 })
 

@@ -10,7 +10,13 @@ import { FakeRecords } from '../../fixtures/fake-records.ts'
 /** A shop that has backed up to these destinations, and whose server remembers no `--backup-to`. */
 async function createShop(dataDirectory: string, keys: string[]) {
   const records = new FakeRecords()
-  const shared = { isLoaded: true, records, pause: { createLocationWrites: () => [] }, vault: {} }
+  const shared = {
+    isLoaded: true,
+    records,
+    pause: { createLocationWrites: () => [] },
+    vault: {},
+    jobs: { isActive: true },
+  }
   const progress = new BackupProgressRecord(shared)
   for (const key of keys) await progress.update(key, current => current)
 
@@ -24,7 +30,7 @@ async function createShop(dataDirectory: string, keys: string[]) {
     return alertsBeforeJobs.map(({ kind, message }) => `${kind}: ${message}`)
   }
 
-  return { confirmMove, start }
+  return { confirmMove, start, jobs: shared.jobs }
 }
 
 const alert =
@@ -56,4 +62,13 @@ t.test('a --backup-to that was turned off is not missed after a move, unless it 
     await shop.confirmMove()
     t.strictSame(await shop.start(''), alerts, values.join())
   }
+})
+
+t.test('a new server of the same shop names the --backup-to that it lacks, once it runs the jobs', async t => {
+  const shop = await createShop(t.testdir(), [])
+  await shop.start('/mnt/my backups')
+  t.strictSame(await shop.start(''), [alert])
+
+  shop.jobs.isActive = false
+  t.strictSame(await shop.start(''), [])
 })

@@ -23,17 +23,12 @@ interface DestinationCardProps {
 }
 
 export function DestinationCard({ destination, onEdit }: DestinationCardProps) {
-  const { location, bucket, lastError, nextAt, isRunning, isOnDataDisk, lagSeconds, lagCause, backups } = destination
-  const lagExplanation = lagCause !== null && lagCause !== lastError?.cause ? explainBackupFailure(lagCause) : undefined
+  const { location, bucket, lastError, nextAt, isRunning, isOnDataDisk, lagSeconds, backups } = destination
 
   return (
     <>
       {lastError && <FailureNotice failure={lastError} />}
-      {isBehind(destination) && (
-        <Notice title={t('Recent changes aren’t backed up')}>
-          {lagExplanation ?? t('The shop keeps trying. If this lasts, start a backup.')}
-        </Notice>
-      )}
+      {isBehind(destination) && <LagNotice {...destination} />}
       {isOnDataDisk && (
         <Notice title={t('The last backup is on the same disk as the shop’s data')}>
           {t('If that disk fails, you lose both. Check that the backup disk is mounted, then start a backup.')}
@@ -71,8 +66,8 @@ export function DestinationCard({ destination, onEdit }: DestinationCardProps) {
 export const formatDayAndTime = (timestamp: string): string =>
   `${formatLongDate(toShopDate(timestamp))}, ${formatTimeOfDay(timestamp)}`
 
-const isBehind = ({ lagSeconds, lagCause }: BackupDestinationStatus): boolean =>
-  lagSeconds !== null && (lagCause !== null || lagSeconds > maxUsualLagSeconds)
+const isBehind = ({ lagSeconds, lagCause, lagMessage }: BackupDestinationStatus): boolean =>
+  lagSeconds !== null && ((lagCause ?? lagMessage ?? null) !== null || lagSeconds > maxUsualLagSeconds)
 
 const hasAlert = ({ lastError, location }: BackupDestinationStatus): boolean =>
   lastError !== null || alerts.value.some(({ kind, subject }) => kind === 'backup-conflict' && subject === location)
@@ -91,6 +86,22 @@ const FailureNotice = ({ failure: { cause, message, at } }: { failure: BackupFai
     </p>
   </Notice>
 )
+
+function LagNotice({ lagCause, lagMessage, lastError }: BackupDestinationStatus) {
+  const isExplained = lastError?.cause === lagCause
+  const explanation = isExplained ? undefined : explainBackupFailure(lagCause ?? 'other')
+
+  return (
+    <Notice title={t('Recent changes aren’t backed up')}>
+      {explanation ?? t('The shop keeps trying. If this lasts, start a backup.')}
+      {lagMessage && !isExplained && (
+        <p>
+          <small>{t('Reason: {message}', { message: lagMessage })}</small>
+        </p>
+      )}
+    </Notice>
+  )
+}
 
 function StateBadge(destination: BackupDestinationStatus) {
   const { isRunning, isOnDataDisk, lastSuccessAt } = destination
