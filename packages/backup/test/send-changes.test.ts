@@ -55,11 +55,11 @@ t.test("a shop doesn't continue its backup once another history has continued a 
   const backups = [{ name: nameBackup(3), madeAt: '2020-01-01T00:00:00.000Z', size: 0 }]
 
   for (const name of [nameBackup(1), nameBackup(3), nameBackup(4, 'b')]) addBackup(name)
-  for (const name of [nameBackup(1), nameBackup(4, 'b'), nameBackup(5)]) addChanges(name)
+  for (const name of [nameBackup(1), nameBackup(4, 'b')]) addChanges(name)
   t.strictSame(
     await send(),
     { last: null, knownEnds: [], newer: { backups, hasChanges: false } },
-    "older, unverified, deleted, and other shops' backups don't stop it",
+    "older, unverified, and other shops' backups don't stop it",
   )
 
   addChanges(nameBackup(3))
@@ -72,6 +72,10 @@ t.test("a shop doesn't continue its backup once another history has continued a 
     { last: null, knownEnds: [], newer: noNewer },
     'one place, two names',
   )
+
+  addChanges(nameBackup(5))
+  const { needsBackup } = await send({ otherBaseNames: [nameBackup(3)] })
+  t.equal(needsBackup, 'a newer one has changes of its own', 'the folder of a deleted backup')
 })
 
 t.test("a shop doesn't begin or continue a run if another run ends at an entry that its log lacks", async t => {

@@ -1,6 +1,17 @@
 /** Finds out from listings alone what a restore of this shop would take. */
-import { type ChangeFile, getChangeFolderName, listChangeFiles } from '../changes/change-names.ts'
-import { compareNewestFirst, listStoredBackups, parseStoredBackup, toListEntry } from '../destinations/backup-names.ts'
+import {
+  type ChangeFile,
+  getChangeFolderName,
+  listChangeFiles,
+  parseChangeFolderName,
+} from '../changes/change-names.ts'
+import {
+  compareNewestFirst,
+  listStoredBackups,
+  parseStoredBackup,
+  type StoredBackup,
+  toListEntry,
+} from '../destinations/backup-names.ts'
 import type { BackupDestination } from '../destinations/destination.ts'
 import type { ChangesTask, NewerBackups } from './tasks.ts'
 
@@ -16,17 +27,20 @@ export async function listSeries(
   destination: BackupDestination,
   { base: { name: baseName }, baseBytes, otherBaseNames }: Pick<ChangesTask, 'base' | 'baseBytes' | 'otherBaseNames'>,
 ): Promise<SeriesListing> {
-  const listChanges = (name: string) => listChangeFiles(destination.openFolder(getChangeFolderName(name)))
   const base = parseStoredBackup({ name: baseName, bytes: 0 })
   const stored = await listStoredBackups(destination)
 
-  const newer = stored
-    .filter(backup => backup.shopId === base?.shopId && compareNewestFirst(backup, base) < 0)
-    .filter(({ name }) => !otherBaseNames.includes(name))
-  let hasChanges = false
-  for (const { name } of newer) hasChanges ||= (await listChanges(name)).length > 0
-
   const hasBase = stored.some(({ name, bytes }) => name === baseName && bytes === baseBytes)
-  const files = hasBase ? await listChanges(baseName) : []
-  return { hasBase, files, newer: { backups: newer.map(toListEntry), hasChanges } }
+  const isNewer = (backup: StoredBackup) =>
+    backup.shopId === base?.shopId && compareNewestFirst(backup, base) < 0 && !otherBaseNames.includes(backup.name)
+  const backups = stored.filter(isNewer).map(toListEntry)
+  if (!hasBase) return { hasBase, files: [], newer: { backups, hasChanges: false } }
+
+  // A folder counts even if its backup was deleted, because a restore then reports that backup as missing.
+  const hasChanges = (await destination.listFolders()).some(folder => {
+    const backup = parseChangeFolderName(folder)
+    return backup !== null && isNewer(backup)
+  })
+  const files = await listChangeFiles(destination.openFolder(getChangeFolderName(baseName)))
+  return { hasBase, files, newer: { backups, hasChanges } }
 }
