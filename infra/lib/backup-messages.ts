@@ -8,16 +8,16 @@ export function describeBackups(settings: StackSettings): string {
 
   if (!hasBackups(settings)) {
     const reason = settings.domain === null ? 'has no domain' : 'has its own instance profile'
-    return `none and no alarms, because the stack ${reason}. To get them, deploy with --backups on (cdk: -c backups=on)`
+    return `no backups or alarms, because the stack ${reason}. To get them, deploy with --backups on (cdk: -c backups=on)`
   }
 
   return settings.commitPredatesBackups
-    ? "none and no alarms, because this commit is from before 4.0. The stack's bucket stays, but gets no backups"
+    ? "no backups or alarms, because this commit is from before 4.0. The stack's bucket stays, but gets no backups"
     : "continuous, to the stack's bucket, which outlives the stack"
 }
 
 export function describeAlarmEmail(email: string | null): string {
-  return email === null ? missingEmailAdvice : `${email} is told, once it has confirmed the email from AWS`
+  return email === null ? missingEmailAdvice : `${email} gets the alarms once you confirm the email that AWS sent there`
 }
 
 /** Returns null unless the deployment fills a new volume from a bucket. */

@@ -93,6 +93,7 @@ t.test('the command that a failed restore prints works on the same stack, also b
   account.responses.DescribeInstances = {}
   const source = 's3://own/bazaar-3f9a1c2e7b04-000042-20260131T030000Z.jsonl'
   t.equal(await account.run('restore', source, '--until', 'now', '--region', 'us-east-1', '--stack', 'Bazaar'), 0)
+  t.match(account.output, `${volumeId} was kept: `)
 
   const context = Object.fromEntries(
     Array.from(account.requests.cdk.matchAll(/--context (\w+)=(\S*)/g), m => m.slice(1)),
@@ -171,7 +172,7 @@ t.test('status shows how far the bucket is behind, the alarms, and who would be 
   account.responses.DescribeAlarms = account.responses.ListSubscriptionsByTopic = new Error('denied')
   t.strictSame((await readLines()).slice(1), [
     'alarm    unknown: denied',
-    '         who would be told is unknown: denied',
+    "         can't tell who gets the alarms: denied",
   ])
 })
 
@@ -212,6 +213,11 @@ t.test('destroy keeps the bucket, and --with-data deletes only its own, with eve
   t.strictSame(account.changes, ['cdk', 'DeleteObjects', 'DeleteBucket', 'DeleteVolume'])
   t.strictSame([entries.length, account.requests.DeleteBucket], [0, { Bucket: 'own' }])
   t.strictSame(account.output.match(/s3:\S+ was \w+/g), ['s3://own was deleted', 's3://restored-from was kept'])
+
+  account.responses.cdk = 1
+  await account.run()
+  t.strictSame(account.output.match(/s3:\S+ was \w+/g), ['s3://restored-from was kept'], 'a failed deployment')
+  account.responses.cdk = 0
 
   entries.push({ Key: 'file', VersionId: 'locked' })
   account.responses.DeleteObjects = { Errors: [{ Key: 'file', Message: 'Access Denied' }] }

@@ -468,7 +468,7 @@ t.test('a stack has backups with a domain and no instance profile, unless --back
   assertShape(t, describe({ backups: 'on' }), [1, 2, true, /^continuous/])
   assertShape(t, describe({ domain, backups: 'off' }), [0, 0, false, /^off/])
   assertShape(t, describe({ domain, instanceProfile: 'Lab' }), [0, 0, false, /own instance profile.* -c backups=on/])
-  assertShape(t, describe({ domain }, { commitPredatesBackups: true }), [1, 0, true, /^none and no alarms, .* 4\.0/])
+  assertShape(t, describe({ domain }, { commitPredatesBackups: true }), [1, 0, true, /^no backups or alarms, .* 4\.0/])
 
   const { Outputs } = getTemplate({ instanceProfile: 'Lab', backups: 'on' })
   t.match(JSON.stringify(Outputs.BackupPolicy?.Value), /s3:PutObject.*cloudwatch:PutMetricData/)
@@ -556,6 +556,7 @@ t.test('a recovery touches the IP address only after it has succeeded, so its ro
     [address],
   )
   t.strictSame(next.Resources[address]?.DependsOn, [wait])
+  t.equal(getTemplate(context, { generation: 2 }).Resources[address]?.DependsOn?.length, 1, 'a surviving volume')
   t.notOk(next.Resources[wait]?.DependsOn?.includes(address))
   t.ok(keptIds.includes(getLogicalId(lost, 'AWS::S3::Bucket')))
 })

@@ -104,7 +104,7 @@ t.test('a failed restore fails the deployment, and so does an installer that wou
 
   const old = instance.commit('', 'backups.sh')
   assertShape(t, (await instance.boot(old, { context })).signal, {
-    Reason: "step code failed: this commit can't restore",
+    Reason: 'step code failed: a restore needs 4.0 or later',
   })
 })
 

@@ -56,7 +56,8 @@ export class InstanceBackups {
     t.equal(readdirSync(this.#bucketDirectory).filter(name => name.endsWith('.jsonl')).length, 1)
     t.equal(await instance.exec('find', '/var/lib/bazaar', '-name', 'backup-to.json'), '', "it isn't remembered")
 
-    const { Namespace, MetricData } = await waitFor('the timer has run', () => this.#readLastReport())
+    const { Namespace, MetricData } = await this.#readLastReport()
+    t.equal(await instance.exec('systemctl', 'is-active', 'bazaar-health.timer'), 'active\n')
     t.strictSame([Namespace, MetricData[0].Dimensions], ['Bazaar', [{ Name: 'Bucket', Value: stackBucket }]])
     t.strictSame(await this.report(), { Ready: 1, BackedUp: 1 })
 

@@ -65,7 +65,7 @@ async function describeLag(aws: AwsClient, bucket: string): Promise<string> {
 
   const cause = isSilent
     ? `the instance has sent no report since ${lastReport.toISOString()}`
-    : 'the shop is down or paused, or Settings > Backups has the cause'
+    : 'the shop is down or paused, or its backups are failing (see Settings > Backups)'
   const lastCurrent = Timestamps[Values.indexOf(1)]
   if (lastCurrent === undefined) return `not current in any report of the last ${historyDays} days; ${cause}`
 
@@ -90,7 +90,7 @@ export async function describeRecipients(aws: AwsClient, { AlarmTopic, AlarmEmai
   const client = new SNSClient(aws.getSharedConfig())
   const pages = paginateListSubscriptionsByTopic({ client }, { TopicArn: AlarmTopic })
   const subscriptions = await readAllPages(pages, page => page.Subscriptions).catch((error: Error) => error)
-  if (subscriptions instanceof Error) return `who would be told is ${describeUnknown(subscriptions)}`
+  if (subscriptions instanceof Error) return `can't tell who gets the alarms: ${subscriptions.message}`
 
   const confirmed = subscriptions.filter(({ SubscriptionArn }) => SubscriptionArn?.startsWith('arn:'))
   const recipients = confirmed.map(({ Endpoint, Protocol }) =>

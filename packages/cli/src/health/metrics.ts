@@ -3,7 +3,7 @@ export const healthMetrics = { ready: 'Ready', backedUp: 'BackedUp' } as const
 
 export const healthNamespace = 'Bazaar'
 
-/** The metrics are named after the bucket, because a later stack may have the same name as this one. */
+/** The metrics' dimension is the bucket, because a later stack may have the same name as this one. */
 export function getHealthDimensions(bucket: string): { Name: string; Value: string }[] {
   return [{ Name: 'Bucket', Value: bucket }]
 }
