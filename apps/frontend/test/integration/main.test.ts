@@ -2,7 +2,7 @@
 
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { symlinkSync } from 'node:fs'
+import { symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { dayMs, formatSignInDigest } from '@bazaar/contract'
 import { hashToken, socketPath } from '@bazaar/data-directory'
@@ -19,10 +19,11 @@ const ownerToken = 'the-chosen-token'
 const asOwner = { authorization: `Bearer ${ownerToken}` }
 
 /** Starts the built frontend on a fake cluster, whose catalog also has the socket of node 2's. */
-async function startProcess(t: Test, variables: Record<string, string>) {
+async function startProcess(t: Test, variables: Record<string, string>, files: Record<string, string> = {}) {
   const cluster = await FakeCluster.start()
   const { dataDirectory } = cluster
   symlinkSync(cluster.peer('catalog-1').socket, socketPath(dataDirectory, 'catalog-2'))
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(dataDirectory, name), text)
 
   const port = await findFreePort()
   const env = { BAZAAR_DATA: dataDirectory, BAZAAR_PORT: String(port), ADMIN_TOKEN: ownerToken, ...variables }
@@ -82,6 +83,13 @@ t.test('node 2 of a deployed shop', async t => {
     child.stdin.end()
     t.equal(await waitFor('the exit', () => child.exitCode), 0)
   })
+})
+
+t.test('the --orders that a restore has stored outranks the one in a systemd unit', async t => {
+  const variables = { BAZAAR_NAME: 'frontend-1', BAZAAR_ORDERS: 'open' }
+  const { send } = await startProcess(t, variables, { 'orders-setting': 'token\n' })
+
+  t.hasStrict(await send('POST', '/orders', { name: 'Tux', quantity: 1 }), { error: { reason: 'UNAUTHORIZED' } })
 })
 
 t.test('a classroom demo', async t => {
