@@ -139,9 +139,11 @@ t.test('sales are saved on the day after the first one, and a few reads alone ar
 })
 
 t.test('a sale that is saved earns its reads only once, even if two saves overlap', async t => {
-  const allowance = new ReadAllowance(new FakeRecords(), () => 0)
+  const records = new FakeRecords()
+  const allowance = new ReadAllowance(records, () => 0)
   for (let sale = 0; sale < 40; sale++) allowance.countSale()
   await Promise.all([allowance.save(), allowance.save()])
+  t.strictSame(JSON.parse(records.get(recordPaths.stripeUsage).value), { 0: { reads: 0, sales: 40 } })
 
   for (let read = 1; read < 10_000; read++) allowance.observeResponse('Events: Read', null)
   t.equal(allowance.hasSpareReads, true)
