@@ -74,7 +74,7 @@ class Clone {
 
 for (const [description, isUpgraded, problem] of [
   ['a shop on 2.0', false, /order-1 runs 2\.0\.0, and only a shop on 3\.0 or later .* upgrade --close/],
-  ['a shop on 3.0 that 2.0 started', true, /started by a release before 3\.0, .*; run .* upgrade --close/],
+  ['a shop on 3.0 that 2.0 started', true, /supervisor is from a release before 3\.0, .*; run .* upgrade --close/],
 ] as const) {
   t.test(`${description} is refused, and --close keeps its options`, { skip: getSkipReason('d4c4b946') }, async t => {
     const clone = new Clone(t)

@@ -39,5 +39,5 @@ t.test('the docs name the same versions', async t => {
 
   const { safari, chrome, firefox } = publicBrowsers
   const guide = readFileSync(join(import.meta.dirname, '../../docs/developers/client.md'), 'utf8')
-  t.match(guide, `Safari ${safari}, Chrome ${chrome}, Firefox ${firefox}, or later`)
+  t.match(guide, `Safari ${safari}, Chrome ${chrome}, or Firefox ${firefox}.`)
 })

@@ -36,7 +36,7 @@ export async function checkMustClose(status: SupervisorStatus, isDowntimeAllowed
 /** An upgrade leaves the supervisor running, and the supervisor starts the new processes with its own Node.js. */
 function findSupervisorProblem({ version, nodeVersion }: SupervisorStatus): string | null {
   if (version === undefined || nodeVersion === undefined || !isSupportedRelease(version)) {
-    return `the shop was started by a release before ${oldestPeerRelease}, whose supervisor can't run this version`
+    return `the shop's supervisor is from a release before ${oldestPeerRelease}, and can't run this version`
   }
   if (isVersionAtLeast(nodeVersion, oldestNodeVersion)) return null
 

@@ -43,7 +43,10 @@ export async function fetchRunningReleases({ data, processes, machine }: Supervi
   }
 }
 
-/** Returns null if the process doesn't respond. The oldest releases, which `upgrade --close` accepts, have no metrics. */
+/**
+ * Returns null if the process doesn't respond. The version is null for 1.3 and earlier, which report none.
+ * `upgrade --close` still has to ask them.
+ */
 async function fetchProcessRelease(dataDir: string, name: string): Promise<RunningRelease | null> {
   const requester = new Requester(socketPath(dataDir, name), 1)
   try {

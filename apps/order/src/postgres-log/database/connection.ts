@@ -18,8 +18,8 @@ const rejectedConnectionCode = '28000'
 
 /**
  * Connects to one server. With `sslmode=prefer` or `allow`, or if nothing says whether to use TLS, it encrypts if the
- * server can. Like psql, it then checks the certificate only if the URL names a root certificate file. See
- * `connectClient` for `hurry`.
+ * server can, and doesn't check the certificate. But as in psql, `prefer` with a root certificate file checks who
+ * signed it. See `connectClient` for `hurry`.
  */
 export async function openConnection(url: string, config: pg.ClientConfig, hurry: Promise<void>): Promise<pg.Client> {
   const connect = (url: string): Promise<pg.Client> => connectClient(createClient(url, config), hurry)
