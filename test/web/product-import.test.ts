@@ -149,7 +149,7 @@ t.test("a preview that others have overtaken is shown again, and the result name
   t.equal((await shop.request('GET', '/products/VASE')).status, 404)
 
   await chooseFile(csv.replace(/^VASE,.*\r\n/m, ''))
-  await page.getByText('the "price" of "JUG" is back at its exported value').waitFor()
+  await page.getByText('the "price" of "JUG" differs from the shop').waitFor()
   t.equal(await page.getByRole('heading', { level: 1 }).textContent(), 'Nothing to import')
 })
 

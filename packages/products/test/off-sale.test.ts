@@ -218,6 +218,10 @@ t.test('a shop that starts from the file may reprice a doubtful product, but not
   ])
 })
 
+t.test("a list with an export's headings is doubted if it names another currency", async t => {
+  t.strictSame((await read('name,title,price,quantity\nCAP,Cap,$30,5')).products, [])
+})
+
 t.test('while the currency may be changing, a price that names one is skipped', async t => {
   for (const price of ['$30', '€30']) {
     const file = await read(`Name,Price\nLP,24\nCap,${price}`, { currency: 'USD', formerCurrency: 'EUR' })

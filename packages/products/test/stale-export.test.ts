@@ -488,7 +488,7 @@ t.test('a cell that is typed back rejects its row, but the same file and other c
   t.strictSame((await planRows(shop, [medium, mistyped])).file.errors, [])
 
   const rejection = heading =>
-    `row 3: the "${heading}" of "MUG" is back at its exported value after an import changed it; edit a new export`
+    `row 3: the "${heading}" of "MUG" differs from the shop's, and an earlier import changed that cell; edit a new export`
   const { file, changes, listings } = await planRows(shop, [medium, { ...mistyped, price: '9.50', category: 'Cups' }])
   t.strictSame([file.errors, changes, listings], [[rejection('price')], [], []])
 
@@ -498,7 +498,8 @@ t.test('a cell that is typed back rejects its row, but the same file and other c
 })
 
 t.test("a row whose SKU was replaced is rejected, unless it's a copy or gives a product its first SKU", async t => {
-  const rejection = "row 3: a spreadsheet can't change a SKU; undo that, or change the title too to add a new product"
+  const rejection =
+    "row 3: a spreadsheet can't change a SKU; undo that, or clear the row's checksums to add a new product"
   for (const row of [small, mug]) {
     const { file, changes, listings } = await planRows(createShop(), [medium, { ...row, name: 'NEW', category: 'New' }])
     t.strictSame([file.errors, changes, listings], [[rejection], [], []])
@@ -507,6 +508,7 @@ t.test("a row whose SKU was replaced is rejected, unless it's a copy or gives a 
   for (const rows of [
     [{ ...mug, name: 'NEW' }, mug],
     [{ ...mug, name: 'NEW', title: 'Cup' }],
+    [{ ...mug, name: 'NEW', [checksums]: '' }],
     [{ ...large, name: 'NEW', 'option 1 value': 'XL' }],
   ]) {
     t.hasStrict((await planRows(createShop(), rows)).changes, [{ name: 'NEW' }])
@@ -528,12 +530,14 @@ t.test("an emptied cell that doesn't remove anything is named", async t => {
   const [first, second] = await exportRows(shop)
   t.strictSame((await planRows(shop, [first, second])).reminders, [])
 
-  const reminder = (field, name) => `the shop keeps its ${field}, because an empty cell doesn't remove that: "${name}"`
+  const reminder = (field, name) => `an empty cell doesn't remove the ${field}: "${name}"`
   for (const [heading, field, name] of [
     ['per customer', 'purchase limit', 'Tee - S'],
     ['image URLs', 'image URLs', 'Tee'],
     ['variant image URL', '"variant image URL"', 'TEE-S'],
     ['title', '"title"', 'TEE-S'],
+    ['listing title', '"listing title"', 'TEE-S'],
+    ['option 1 name', '"option 1 name"', 'TEE-S'],
     ['quantity', '"quantity"', 'TEE-S'],
   ]) {
     const { file, reminders, changes, listings } = await planRows(shop, [{ ...first, [heading]: '' }, second])

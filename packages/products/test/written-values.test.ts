@@ -91,6 +91,8 @@ t.test('rows that mixed inch marks would join are rejected', async t => {
   }
 
   for (const text of [
+    'Name,Description,Price\nSocks,"Sizes 38, 40\nCotton, wool",9.90',
+    'Name,Description,Price\nSocks,"Sizes 38, 40\nor 42, 44",9.90',
     'Name,Price,Description\nTee,9,"Soft\nSizes 8, 10, 12"',
     'Name,Description,Price\nTee,"Soft, warm\nRed, 12""",9',
   ]) {
@@ -119,11 +121,16 @@ t.test('lower prices under an unknown heading for a sale must be chosen or decli
     t.throws(() => readPrices(), hint)
     t.strictSame(readPrices('sale price'), [25, 18])
     t.strictSame(readPrices('not used'), [40, 18])
-    t.match(readProducts(opened).warnings[0], hint, 'a shop still starts from the file')
+
+    const seeded = readProducts(opened)
+    t.strictSame(seeded.products, [{ name: 'Belt', price: 18 }], 'a shop still starts from the file')
+    t.match(seeded.warnings[0], hint)
   }
 
   for (const [heading, price] of [
     ['Wholesale price', 25],
+    ['Resale price', 25],
+    ['Transaktionspreis', 25],
     ['Discount', 5],
     ['Price before discount', 50],
     ['Special price', 0],

@@ -11,7 +11,9 @@ export function rejectChangedSkus(rows: readonly ExportedRow[], { products, arch
   const inFile = new Set(rows.filter(row => row.isOriginal || row.checksums === null).map(({ product }) => product))
   const missing = [...archived, ...products].filter(product => !inFile.has(product))
   const missingByChecksum = new Map(missing.map(product => [hashText(product.name), product]))
-  const reason = phrase("a spreadsheet can't change a SKU; undo that, or change the title too to add a new product")
+  const reason = phrase(
+    "a spreadsheet can't change a SKU; undo that, or clear the row's checksums to add a new product",
+  )
 
   return rows.map(exported => {
     const { row, product, checksums } = exported

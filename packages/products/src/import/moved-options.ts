@@ -9,7 +9,7 @@ import { type ColumnPlaces, type ExportedRow, rejectRow } from './exported-rows.
 
 const nameAndValueColumns = checkedColumns.filter(({ field }) => field === 'optionName' || field === 'optionValue')
 
-/** Rejects the rows that edit an option of such a product, because the edit could end up in another option. */
+/** Rejects the rows that edit an option of a product whose options have moved. The edit could land in another one. */
 export function rejectMovedOptions(
   rows: readonly ExportedRow[],
   places: ColumnPlaces,
@@ -32,7 +32,10 @@ function editsOption({ row, isOriginal, edited }: ExportedRow): boolean {
   return isOriginal ? [...edited].some(({ option }) => option) : row.getAll('optionValue').some(Boolean)
 }
 
-/** An option has moved if a name or value of it now has another number, or if none still has the exported one. */
+/**
+ * An option has moved if its name or one of its values now has another number, or if the shop has neither its name nor
+ * any of its values under the exported number.
+ */
 function hasMovedOptions(listing: ShopListing, rows: readonly ExportedRow[], places: ColumnPlaces): boolean {
   const valuesBySku = new Map(listing.variants.map(({ name, values }) => [name, values]))
   const names = listing.options.map(({ name }) => name)

@@ -40,7 +40,7 @@ function describeShop({ products, archived, listings, editedCells }: CurrentShop
   return JSON.stringify([products.map(omitStock), archived.map(omitStock), listings, editedCells])
 }
 
-/** Covers what the import would save, what that would replace, and what it leaves out. */
+/** Returns a text that changes with what the import would save, replace, or leave out. */
 function describePreview({ shop, file, plan }: ImportPreview): string {
   const { changes, counts, gone, listings } = plan
   const names = new Set([...changes, ...counts].map(({ name }) => name))

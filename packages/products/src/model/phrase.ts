@@ -34,4 +34,4 @@ export const fieldLabels = {
 }
 
 export const describeEmptyCell = (field: string): string =>
-  phrase("the shop keeps its {field}, because an empty cell doesn't remove that", { field })
+  phrase("an empty cell doesn't remove the {field}", { field })

@@ -88,8 +88,9 @@ export function isMoneyHeading(heading = ''): boolean {
 }
 
 const salePricePattern = new RegExp(
-  `^(?=.*${priceNoun}).*${anyOf(`sale(?!s) special discount offer promo reduced clearance sonder angebot aktion reduziert
-    rabatt solde reduit remise rebaj oferta especial descuento scontat saldo desconto actie aanbieding korting`)}`,
+  `^(?=.*${priceNoun}).*${anyOf(`(?<!re)sale(?!s) special discount offer promo reduced clearance sonder angebot
+    (?<!trans)a[ck]ti(?:on|e) reduziert rabatt solde reduit remise rebaj oferta especial descuento scontat saldo desconto
+    aanbieding korting`)}`,
 )
 
 export const isSalePriceHeading = (heading: string): boolean =>
