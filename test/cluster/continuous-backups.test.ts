@@ -1,3 +1,4 @@
+import { cpSync, globSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
 import { PostgresServer } from '../../packages/lab/src/bench/comparison/postgres-server.ts'
@@ -8,6 +9,7 @@ import { S3Server, s3SkipReason } from '../support/s3-server.ts'
 import { startThreeNodes, withQuorum } from '../support/store/topologies.ts'
 import { waitForStoredChanges } from '../support/stored-changes.ts'
 import { TestShop } from '../support/test-shop.ts'
+import { waitFor } from '../support/wait.ts'
 
 async function startBucket(t: Test) {
   const s3 = await S3Server.start()
@@ -21,22 +23,49 @@ async function startBucket(t: Test) {
   }
 }
 
-t.test("the changes go on after the leader's node dies", { skip: s3SkipReason }, async t => {
-  const { url, directory, options } = await startBucket(t)
-  const { servers, findJobRunner } = await startThreeNodes(t, options)
-  const leader = await findJobRunner()
-  const survivor = servers.find(server => server !== leader)
-  await waitForStoredChanges(survivor, directory)
+t.test(
+  "the changes go on after the leader's node dies, and the cluster can go back and undo that",
+  { skip: s3SkipReason },
+  async t => {
+    const { url, directory, options } = await startBucket(t)
+    const { servers, findJobRunner } = await startThreeNodes(t, options)
+    const leader = await findJobRunner()
+    const survivor = servers.find(server => server !== leader)
+    await waitForStoredChanges(survivor, directory)
 
-  await withQuorum(() => buyOneUnit(survivor.url, 'before'))
-  await leader.cutPower()
-  await withQuorum(() => buyOneUnit(survivor.url, 'after'))
-  await waitForStoredChanges(survivor, directory)
-  t.notMatch(await survivor.runOrThrow('status'), /^ {2}backup-/m)
+    await withQuorum(() => buyOneUnit(survivor.url, 'before'))
+    const time = new Date().toISOString()
+    await leader.cutPower()
+    await withQuorum(() => buyOneUnit(survivor.url, 'after'))
+    await waitForStoredChanges(survivor, directory)
+    t.notMatch(await survivor.runOrThrow('status'), /^ {2}backup-/m)
 
-  const newServer = new TestShop(t, { environment: options.environment })
-  t.match(await newServer.runOrThrow('restore', url), /added the changes up to .*\nrestored 2 orders/)
-})
+    const newServer = new TestShop(t, { environment: options.environment })
+    t.match(await newServer.runOrThrow('restore', url), /added the changes up to .*\nrestored 2 orders/)
+
+    /** Follows the guide on a node that is up to date. Returns the keys of the orders, and the arguments that undo it. */
+    const goBack = async (BACKUP: string) => {
+      await Promise.all(servers.map(node => node.cutPower()))
+      const replacements = { BACKUP, ' data/admin-token': '' }
+      const output = await survivor.runDocCommands('docs/operations/cluster.md', '## Go back to a backup', replacements)
+
+      const rewound = globSync(`${survivor.directory}/rewound-*`).sort().at(-1)
+      for (const node of servers) {
+        rmSync(node.dataDirectory, { recursive: true })
+        cpSync(rewound, node.dataDirectory, { recursive: true })
+      }
+      await Promise.all(servers.map(node => node.upInForeground()))
+      for (const node of servers) await waitFor('every node to be ready', () => node.isReady())
+
+      const orders = await withQuorum(() => survivor.requestOrThrow('GET', '/orders'))
+      return { keys: orders.map(({ key }) => key), undo: /restore (.*) --replace/.exec(output)?.[1] }
+    }
+
+    const { keys, undo } = await goBack(`${url} --until ${time}`)
+    t.strictSame(keys, ['before'])
+    t.strictSame((await goBack(undo)).keys, ['before', 'after'])
+  },
+)
 
 t.test(
   'a database goes back without its erased customers, and then to its latest state',

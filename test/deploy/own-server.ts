@@ -21,6 +21,8 @@ const guideCommands = listCommands('docs/operations/server.md')
 const installPrerequisites = guideCommands[0] ?? ''
 const installShop = guideCommands.at(-1) ?? ''
 
+const backupDirectory = '/srv/100% "safe" $HOME'
+
 export async function testOwnServer(t: Test, image: BaseImage, directory: string): Promise<void> {
   const repository = new TestRepository(join(directory, 'repository'))
   const server = new DebianServer(directory, image, repository.directory)
@@ -138,7 +140,6 @@ export async function testOwnServer(t: Test, image: BaseImage, directory: string
 
   await step("installing again adds options, and keeps the products, the other options and Caddy's sites", async t => {
     await server.runAsRoot(`echo '${otherSite}' >>/etc/caddy/Caddyfile`)
-    const backupDirectory = '/srv/100% "safe" $HOME'
 
     t.equal(await signIn(await reinstall(`--port 8081 --backup-to '../../..${backupDirectory}'`)), 200)
     t.hasStrict(await waitForBackup('option'), { location: backupDirectory })
@@ -146,6 +147,30 @@ export async function testOwnServer(t: Test, image: BaseImage, directory: string
     const blog = await waitFor('the other site', () => server.request('GET', 'https://blog.example/').catch(() => null))
     t.equal(blog.text, 'my blog')
     t.match(await server.runAsRoot('cat /etc/bazaar.env'), /^# Mocks\nBAZAAR_STRIPE_URL=http/)
+  })
+
+  await step('the service goes back to a time, and the printed command undoes that', async t => {
+    const waitUntilSent = () =>
+      waitFor('the changes to be sent', async () => {
+        const { destinations }: BackupStatus = await callApi('GET', '/backups')
+        return destinations.every(({ isRunning, lagSeconds }) => !isRunning && lagSeconds === 0)
+      })
+    const restore = async (commandLine: string, price: number) => {
+      const output = await bazaar(commandLine)
+      await signIn(await bazaar('sudo ./bin/bazaar login'))
+      t.hasStrict(await callApi('GET', '/products/LP'), { price, quantity: 9 })
+      await waitUntilSent()
+      return output
+    }
+
+    const time = new Date().toISOString()
+    await callApi('PUT', '/products/LP', { price: 2 })
+    await callApi('POST', '/tokens', { name: 'noticed-at-once', may: ['orders'] })
+    await waitUntilSent()
+
+    const output = await restore(`sudo ./bin/bazaar restore '${backupDirectory}' --replace --until ${time}`, 20)
+    await restore(/^ {2}(sudo .*)/m.exec(output)?.[1] ?? 'false', 2)
+    await callApi('PUT', '/products/LP', { price: 20 })
   })
 
   await step('an installation that fails says why, and changes nothing', async t => {
