@@ -217,6 +217,13 @@ t.test('destroy keeps the bucket, and --with-data deletes only its own, with eve
   account.responses.cdk = 1
   await account.run()
   t.strictSame(account.output.match(/s3:\S+ was \w+/g), ['s3://restored-from was kept'], 'a failed deployment')
+
+  const { DescribeInstances } = account.responses
+  account.responses.DescribeInstances = {}
+  t.equal(await account.run('restore', 's3://restored-from'), 1)
+  t.match(account.output, 'cdk deploy exited with status')
+  t.notMatch(account.output, 's3://restored-from was kept', 'the source of a failed restore')
+  account.responses.DescribeInstances = DescribeInstances
   account.responses.cdk = 0
 
   entries.push({ Key: 'file', VersionId: 'locked' })
