@@ -199,6 +199,16 @@ t.test('a named backup is refused for a time at which the shop had a later one',
   t.strictSame((await shop.tryChoices(first, ...untilMinute(6))).choices, [['1', '2', '4']])
 })
 
+t.test('a named backup is refused for a time after the shop has gone back, and has been idle since', async t => {
+  const shop = await ShopWithChanges.create()
+  const first = join(shop.root, shop.backup)
+  shop.sendOrders(2, 3)
+  shop.events.splice(3)
+  await shop.backUp(9)
+
+  t.strictSame((await shop.tryChoices(first, ...untilMinute(20))).choices, [['1']])
+})
+
 t.test('an order that was sent while the next backup was made counts, until that backup has changes', async t => {
   const shop = await ShopWithChanges.create()
   shop.sendOrders(2)

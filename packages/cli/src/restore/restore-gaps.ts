@@ -78,9 +78,11 @@ async function assertShopWasIdle(
   log.onEntry = entry => gap.observe(entry, log.end.checksum)
   const trailer = await readStoredBackup(destination, next.name, log)
 
-  // The run goes on while the next backup is made. If it has gone further, only that backup's own changes replace it.
+  // The shop keeps sending changes while it makes the next backup, so `run` can end after that backup. `run` then stays
+  // the latest state until that backup has change files.
+  const isLonger = run.madeAt >= next.madeAt && run.end.index > log.lastIndex
+  const isAhead = isLonger && (await ChangeFolder.list(destination, next.name)).files.length === 0
   const finishedAt = trailer?.madeAt ?? 0
-  const isAhead = run.end.index > log.lastIndex && (await ChangeFolder.list(destination, next.name)).files.length === 0
   if (finishedAt > run.madeAt && finishedAt <= until && !isAhead) {
     const problem = `the shop had a later backup than ${folder.backupName} at ${formatTime(until)}`
     throw createChoiceError(problem, [formatArguments(destination, next.name, until)])
