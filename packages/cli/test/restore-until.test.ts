@@ -217,6 +217,11 @@ t.test('an order that was sent while the next backup was made counts, until that
   shop.send(3.005)
 
   t.strictSame(await restoreAt(shop, 10), ['1', '2', '3'])
+
+  const first = join(shop.root, shop.backup)
+  await shop.backUp(5)
+  shop.sendOrders(6, 20)
+  t.strictSame((await shop.tryChoices(first, ...untilMinute(10))).choices, [['1', '2', '3', '6']])
 })
 
 t.test('a time is refused if its backup has expired, and the shop has gone back since', async t => {

@@ -62,7 +62,7 @@ export async function assertNoGap(destination: BackupDestination, changes: Store
   }
 
   if (Number.isFinite(until)) await assertClockWasRight(destination, changes, furthest, later)
-  if (leftOut === null && later[0] !== undefined) await assertShopWasIdle(destination, changes, furthest, later[0])
+  if (leftOut === null) await assertShopWasIdle(destination, changes, furthest, later)
 }
 
 /** An idle shop sends nothing, so only the next backup can tell that from changes that expired or were never sent. */
@@ -70,8 +70,10 @@ async function assertShopWasIdle(
   destination: BackupDestination,
   changes: StoredChanges,
   run: CheckedRun,
-  next: StoredBackup,
+  [next, ...later]: readonly StoredBackup[],
 ): Promise<void> {
+  if (next === undefined) return
+
   const { folder, until } = changes
   const gap = new GapCheck(run, until)
   const log = new BackupLog()
@@ -82,8 +84,10 @@ async function assertShopWasIdle(
   // the latest state until that backup has change files.
   const isLonger = run.madeAt >= next.madeAt && run.end.index > log.lastIndex
   const isAhead = isLonger && (await ChangeFolder.list(destination, next.name)).files.length === 0
+  if (isAhead) return assertShopWasIdle(destination, changes, run, later)
+
   const finishedAt = trailer?.madeAt ?? 0
-  if (finishedAt > run.madeAt && finishedAt <= until && !isAhead) {
+  if (finishedAt > run.madeAt && finishedAt <= until) {
     const problem = `the shop had a later backup than ${folder.backupName} at ${formatTime(until)}`
     throw createChoiceError(problem, [formatArguments(destination, next.name, until)])
   }
