@@ -6,6 +6,8 @@ const CatalogEnv = Type.Object({
   ...commonEnvSchema,
   /** The owner's product list, as written by `bazaar up`. Without it, the shop has twelve sample products. */
   BAZAAR_PRODUCTS: Type.Optional(Type.String()),
+  /** More rows of that list, which apply only to products that the shop already has. */
+  BAZAAR_PRODUCT_UPDATES: Type.Optional(Type.String()),
 })
 
 export function readCatalogConfig(variables: Readonly<Record<string, string | undefined>> = process.env) {
@@ -20,5 +22,6 @@ export function readCatalogConfig(variables: Readonly<Record<string, string | un
     supervised: env.BAZAAR_SUPERVISED === 1,
     isMultiNode: env.BAZAAR_ON_MACHINES === 1,
     productsFile: env.BAZAAR_PRODUCTS,
+    productUpdatesFile: env.BAZAAR_PRODUCT_UPDATES,
   }
 }

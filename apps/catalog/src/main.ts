@@ -17,11 +17,14 @@ await runMain(async () => {
     replicas.set(replicaName, new OrderClient(socketPath(dataDirectory, replicaName)))
   }
 
+  const products = await readProductList(config.productsFile)
+  const updates = config.productUpdatesFile === undefined ? [] : await readProductList(config.productUpdatesFile)
+
   const catalog = await buildCatalogService({
     ...config,
     replicas,
     clock: systemClock,
-    products: await readProductList(config.productsFile),
+    products: [...products, ...updates],
     hasCustomProducts: config.productsFile !== undefined,
   })
 

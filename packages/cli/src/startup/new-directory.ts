@@ -22,6 +22,7 @@ function removeIfUnused(dataDirectory: string, newDirectories: readonly string[]
   const preparedFiles = [
     join(dataDirectory, detachedLogFile),
     seedProductsPath(dataDirectory),
+    localFilePath(dataDirectory, 'seedUpdates'),
     localFilePath(dataDirectory, 'columnMappings'),
   ]
 

@@ -10,7 +10,7 @@ import {
   statSync,
 } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
-import type { OrderAccess } from '@bazaar/contract'
+import type { OrderAccess, SeedProduct } from '@bazaar/contract'
 import { jsonChecksum } from '@bazaar/contract'
 import {
   generateToken,
@@ -173,6 +173,13 @@ export async function resolveOrderAccess(dataDir: string, requested: OrderAccess
   if (requested !== null && requested !== stored) await writeFileAtomic(path, `${requested}\n`)
 
   return requested ?? stored ?? 'samples'
+}
+
+/** Saves the rows of `up --products` for the catalog. */
+export async function saveSeedProducts(dataDir: string, rows: readonly SeedProduct[]): Promise<void> {
+  const updates = rows.filter(({ isUpdateOnly }) => isUpdateOnly)
+  if (updates.length > 0) await writeFileAtomic(localFilePath(dataDir, 'seedUpdates'), JSON.stringify(updates))
+  await writeFileAtomic(seedProductsPath(dataDir), JSON.stringify(rows.filter(({ isUpdateOnly }) => !isUpdateOnly)))
 }
 
 export function seedProductsPath(dataDir: string): string {
