@@ -82,7 +82,7 @@ async function assertShopWasIdle(
 
   // The shop keeps sending changes while it makes the next backup, so `run` can end after that backup. `run` then stays
   // the latest state until that backup has change files.
-  const isLonger = run.madeAt >= next.madeAt && run.end.index > log.lastIndex
+  const isLonger = trailer !== null && run.madeAt >= next.madeAt && run.end.index > log.lastIndex
   const isAhead = isLonger && (await ChangeFolder.list(destination, next.name)).files.length === 0
   if (isAhead) return assertShopWasIdle(destination, changes, run, later)
 
