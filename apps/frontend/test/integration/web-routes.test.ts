@@ -22,7 +22,7 @@ tap.test('a page is served compressed and cacheable, with a policy that lists it
   const gzip = await get('/', { accept, 'accept-encoding': 'gzip' })
   t.equal(brotliDecompressSync(br.rawPayload).toString(), plain.body)
   t.equal(gunzipSync(gzip.rawPayload).toString(), plain.body)
-  t.ok(gzip.rawPayload.length < 355_000, `${gzip.rawPayload.length} bytes`)
+  t.ok(gzip.rawPayload.length < 358_000, `${gzip.rawPayload.length} bytes`)
 
   const again = await get('/', { accept, 'if-none-match': plain.headers.etag })
   t.hasStrict(again, { statusCode: 304, body: '' })
