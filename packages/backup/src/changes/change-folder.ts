@@ -1,4 +1,3 @@
-import { buffer } from 'node:stream/consumers'
 import { type BackupDestination, DestinationError } from '../destinations/destination.ts'
 import { maxBackupLineBytes } from '../format/backup-file.ts'
 import { type ChangeContent, decodeChangeFile, maxChangeFileBytes } from './change-file.ts'
@@ -55,12 +54,13 @@ export class ChangeFolder {
     // The limit on a file's lines leaves out its trailer.
     if (bytes > maxChangeFileBytes + maxBackupLineBytes) return null
 
-    const file = await buffer(this.#folder.get(name)).catch(error => {
+    // `buffer` from `node:stream/consumers` would make a second copy of a file that may be 32 MiB.
+    const chunks = await Array.fromAsync(this.#folder.get(name)).catch(error => {
       if (error instanceof DestinationError && error.problem === 'missing-file') return null
       throw error
     })
 
-    const content = file && decodeChangeFile(file)
+    const content = chunks && decodeChangeFile(Buffer.concat(chunks))
     if (content?.trailer.name !== name || content.trailer.backup !== this.backupName) return null
 
     if (this.#cachedBytes + bytes <= maxCachedBytes) {
