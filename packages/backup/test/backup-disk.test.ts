@@ -39,6 +39,9 @@ t.test("an unmounted disk is refused until the owner accepts the data's disk", {
   const refusal = `${problem}; mount the backup disk, or, to back up here from now on, run: rm ${savedFile}`
   t.equal(await check(), refusal)
 
+  await rememberDisk(path, data, { onlyIfUnknown: true })
+  t.equal(await check(), refusal, 'after changes that were sent just before the disk was unmounted')
+
   mkdirSync(path)
   writeFileSync(join(path, 'older.jsonl'), '')
   t.equal(await check(), refusal, 'with a backup that the mount had hidden')

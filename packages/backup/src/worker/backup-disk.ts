@@ -4,7 +4,6 @@
  */
 import { existsSync, statSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { isDeepStrictEqual } from 'node:util'
 import { shellQuote } from '@bazaar/contract'
 import { localFilePath, readJsonFile, readMachineId, writeFileAtomic } from '@bazaar/data-directory'
 import { DestinationError } from '../destinations/destination.ts'
@@ -48,7 +47,7 @@ export async function assertDiskIsMounted(path: string, dataDirectory: string, l
 }
 
 /** Call this when the directory has the shop's last backup. It never fails, because a full data disk needs backups too. */
-export async function rememberDisk(path: string, dataDirectory: string): Promise<void> {
+export async function rememberDisk(path: string, dataDirectory: string, { onlyIfUnknown = false } = {}): Promise<void> {
   const file = localFilePath(dataDirectory, 'backupDisk')
 
   try {
@@ -57,8 +56,11 @@ export async function rememberDisk(path: string, dataDirectory: string): Promise
       disk: findDisk(path, dataDirectory),
       server: await identifyServer(dataDirectory),
     }
-    const saved = await readJsonFile(file, null).catch(() => null)
-    if (!isDeepStrictEqual(saved, current)) await writeFileAtomic(file, `${JSON.stringify(current)}\n`)
+    const saved = await readJsonFile<SavedDisk | null>(file, null).catch(() => null)
+    const isKnown = saved?.path === path && saved.server === current.server
+    if (isKnown && (onlyIfUnknown || saved.disk === current.disk)) return
+
+    await writeFileAtomic(file, `${JSON.stringify(current)}\n`)
   } catch {
     // The next backup or change file tries again.
   }
