@@ -137,8 +137,10 @@ t.test('a shop backs up by itself', { skip: s3SkipReason }, async t => {
 
   // While the proxy is stalled, a backup waits for the bucket for as long as a test needs.
   let isStalled = false
+  const clients = []
   const stalledClients = []
   const proxy = createServer(client => {
+    clients.push(client)
     if (isStalled) stalledClients.push(client.on('error', () => {}).resume())
     else pipeline(client, connect(Number(new URL(s3.endpoint).port), '127.0.0.1'), client, () => {})
   }).unref()
@@ -190,7 +192,9 @@ t.test('a shop backs up by itself', { skip: s3SkipReason }, async t => {
   })
 
   await t.test('after kill -9, no worker stays behind, and the backup is made again', async t => {
+    // Changes that are being sent would get past the stall on their open connection.
     isStalled = true
+    for (const client of clients) client.destroy()
     await shop.request('POST', '/backups/run')
     await waitFor('the backup and the changes to wait for the bucket', () => stalledClients.length >= 2)
     const workers = findWorkers()

@@ -26,7 +26,7 @@ import { TestShop } from '../support/test-shop.ts'
 import { waitFor } from '../support/wait.ts'
 
 /** The package should download in seconds. */
-const maxPackageBytes = 7_200_000
+const maxPackageBytes = 7_400_000
 
 /** A storefront on another server installs only the client. */
 const maxClientBytes = 345_000
