@@ -1,7 +1,7 @@
 import './fixtures/browser-globals.ts'
 import t from 'tap'
 import { assertShape } from '../../../test/support/assert-shape.ts'
-import { cachedOrders, cacheOrders } from '../src/admin/orders/model/order-cache.ts'
+import { cachedOrders, cacheFetchedOrders, cacheOrders } from '../src/admin/orders/model/order-cache.ts'
 import { sendOrderUpdate, shipOrder } from '../src/admin/orders/model/order-updates.ts'
 import {
   addToCart,
@@ -163,6 +163,16 @@ t.test('an expired reservation stays listed until it is dismissed, and a paid on
 
   dismissReservation(expired)
   t.strictSame(listReservations(), [7])
+})
+
+t.test("a reservation of samples that has become void isn't listed, and can't be paid", async t => {
+  const order = await reserve(7)
+  cacheFetchedOrders([{ ...order, isVoidSample: true }])
+  t.strictSame(listReservations(), [])
+
+  const { requests } = mockApi({ data: { ...order, state: 'placed' } })
+  await payReservation(order, 'cash')
+  t.strictSame(requests, [])
 })
 
 t.test('canceling a reservation says that its items are back in stock', async t => {
