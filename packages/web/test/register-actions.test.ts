@@ -230,8 +230,9 @@ t.test("a mixed cart gets a customer ID for its limited product, and an empty na
   assertShape(t, requests, [['POST /orders', { customer: /^register-\w{24}$/ }]])
 })
 
-t.test('a sale records its payment only once the shop has had a product of its own', async t => {
+t.test('a sale records its payment only once a product has been added or archived', async t => {
   const tux = { name: 'Tux', price: 25.99, quantity: 9 }
+  const fox = { name: 'Fox', price: 19.99, quantity: 9 }
   const vase = { name: 'VASE', price: 40, quantity: 1 }
   t.teardown(() => {
     archivedProducts.value = new Map()
@@ -241,6 +242,7 @@ t.test('a sale records its payment only once the shop has had a product of its o
     ['only samples', false, [tux], undefined],
     ['an own product, added in this visit', false, [tux, vase], 'cash'],
     ['an own product, added and archived in this visit', false, [tux, { ...vase, isArchived: true }], 'cash'],
+    ['an import that kept one sample and removed another', false, [tux, { ...fox, isArchived: true }], 'cash'],
     ["an archived own product that the tab hasn't loaded", true, [tux], 'cash'],
   ] as const) {
     openAdmin({ samples: ['Tux'], hasOwnProducts })

@@ -1,5 +1,6 @@
 import { t } from '../../shared/i18n.ts'
 import { buildHref } from '../state/router.ts'
+import { isTrial } from '../state/sample-products.ts'
 import { canPlaceOrders, isOwner, isSignedIn } from '../state/shop-info.ts'
 import { Icon } from '../ui/icon.tsx'
 import { PageHeader } from '../ui/layout.tsx'
@@ -21,7 +22,7 @@ export function WelcomeView() {
           {t('Look around')}
         </h2>
         <div class="card list tasks">
-          {canPlaceOrders.value && (
+          {canPlaceOrders.value && isTrial.value && (
             <TaskRow mark={<Icon name="register" />} title={t('Try an order')} href={buildHref('register')}>
               {t('Sell a sample product in the Register. No money changes hands.')}
             </TaskRow>

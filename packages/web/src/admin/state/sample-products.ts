@@ -22,12 +22,12 @@ export const hasOnlySampleProducts = computed(
   () => areProductsLoaded.value && remainingSampleProducts.value.length === products.value.size,
 )
 
-/** True until the shop's first own product. An archived one ends the trial too, as it does on the server. */
+/**
+ * True until the shop's first own product, or until a sample is archived. An import of a real `Kite` for 12.00 archives
+ * the other samples, but the Kite still counts as one, so only a recorded payment keeps its sales in the reports.
+ */
 export const isTrial = computed(
-  () =>
-    hasOnlySampleProducts.value &&
-    shopInfo.value?.hasOwnProducts === false &&
-    [...archivedProducts.value.values()].every(looksLikeSample),
+  () => hasOnlySampleProducts.value && shopInfo.value?.hasOwnProducts === false && archivedProducts.value.size === 0,
 )
 
 /** The part of a request that records how an order was paid. A trial sale gets none, so that it becomes void later. */
