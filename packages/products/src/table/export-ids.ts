@@ -1,4 +1,4 @@
-import type { ColumnOverrides, HeaderMapping } from './columns.ts'
+import type { ColumnOverrides, HeaderMapping, MappedCells } from './columns.ts'
 import { normalizeHeader } from './export-formats.ts'
 
 /** Headers that only Odoo's exports have, as `normalizeHeader` spells them. */
@@ -16,12 +16,11 @@ const variantIdPattern = /varia|combina|kombina|declinaison/
  * `columns`, where WooCommerce and PrestaShop write them in every language.
  */
 export function mapExportIds(
-  headers: readonly string[],
-  dataRows: readonly string[][],
-  mapping: HeaderMapping & { isFromWooCommerce: boolean },
+  { headers, dataRows, mapping }: MappedCells,
+  isFromWooCommerce: boolean,
   overrides: ColumnOverrides,
 ): boolean {
-  const { columns, isFromWooCommerce, isFromSquare, isFromSumUp } = mapping
+  const { columns, isFromSquare, isFromSumUp } = mapping
   const names = headers.map(normalizeHeader)
   const startsWithId = isFromWooCommerce || isFromPrestaShop(names, mapping)
 

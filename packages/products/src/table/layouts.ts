@@ -1,6 +1,6 @@
 import { phrase } from '../model/phrase.ts'
 import { quoteValue } from '../model/validation.ts'
-import type { ColumnIndexes, ColumnOverrides } from './columns.ts'
+import { type ColumnOverrides, getColumnValues, type MappedCells } from './columns.ts'
 import { normalizeHeader } from './export-formats.ts'
 
 /** A value of WooCommerce's "Type" column, such as `simple` or `variation, virtual`. */
@@ -19,7 +19,7 @@ const dependentRowPattern = /^(?:(?:product.?)?(?:variant|variation|option)|chil
  */
 export function assertKnownLayout(headers: readonly string[], dataRows: readonly string[][]): void {
   const hasRowKinds = (column: number) => {
-    const values = dataRows.map(cells => cells[column] ?? '').filter(text => text !== '')
+    const values = getColumnValues({ headers, dataRows }, column)
     const mainCount = values.filter(text => mainRowPattern.test(text)).length
     const dependentCount = values.filter(text => dependentRowPattern.test(text)).length
     return mainCount > 0 && dependentCount > 0 && mainCount + dependentCount > values.length / 2
@@ -43,12 +43,9 @@ export function assertKnownLayout(headers: readonly string[], dataRows: readonly
  * Recognizes a WooCommerce export in any language by its product types, since only the headers are translated. Adds
  * the type, the ID, and the status to `columns`, which keeps parent rows and drafts off sale.
  */
-export function mapTranslatedWooCommerce(
-  headers: readonly string[],
-  dataRows: readonly string[][],
-  columns: ColumnIndexes,
-  overrides: ColumnOverrides,
-): boolean {
+export function mapTranslatedWooCommerce(table: MappedCells, overrides: ColumnOverrides): boolean {
+  const { headers, dataRows, mapping } = table
+  const { columns } = mapping
   const [titleColumn] = columns.title
   if (titleColumn === undefined) return false
 

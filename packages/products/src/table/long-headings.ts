@@ -4,7 +4,7 @@
  */
 import { currencyCodes, parseAmount } from '../model/amount.ts'
 import { parseWholeNumber } from '../model/cell-values.ts'
-import { findUnknownColumns, type HeaderMapping } from './columns.ts'
+import { findUnknownColumns, getColumnValues, type MappedCells, type TableCells } from './columns.ts'
 import { anyOf, normalizeHeader } from './export-formats.ts'
 import { hasUnitOfMeasure, measurementPatterns } from './measurements.ts'
 import { splitPriceCell, taxHeadingPattern, taxRatePattern, withoutTax, withTax } from './tax-words.ts'
@@ -99,12 +99,8 @@ export const isSalePriceHeading = (heading: string): boolean =>
 export const isNetPriceHeading = (heading: string): boolean => netPricePattern.test(toLetters(heading))
 
 /** Fills a field that has no column yet, unless several fit equally well. Returns whether it did. */
-export function mapLongHeading(
-  field: 'price' | 'quantity',
-  headers: readonly string[],
-  dataRows: readonly string[][],
-  mapping: HeaderMapping,
-): boolean {
+export function mapLongHeading(field: 'price' | 'quantity', table: MappedCells): boolean {
+  const { headers, mapping } = table
   if (mapping.columns[field].length > 0) return false
 
   const isNumber = (text: string) => parseAmount(field === 'price' ? splitPriceCell(text).amount : text, null) !== null
@@ -115,7 +111,7 @@ export function mapLongHeading(
       .filter(
         column => field === 'price' || !(isMoneyHeading(headers[column]) || hasUnitOfMeasure(headers[column] ?? '')),
       )
-      .filter(column => holdsMostly(dataRows, column, isNumber))
+      .filter(column => holdsMostly(table, column, isNumber))
 
   const patterns = field === 'price' ? pricePatterns : [stockPattern]
   const matches = patterns.map(findMatches).find(columns => columns.length > 0)
@@ -238,15 +234,12 @@ function couldBeStock(heading: string): boolean {
 }
 
 /** Lists the unused columns that may hold the stock of a table in which none was recognized. */
-export function findStockCandidates(
-  headers: readonly string[],
-  dataRows: readonly string[][],
-  mapping: HeaderMapping,
-): string[] {
+export function findStockCandidates(table: MappedCells): string[] {
+  const { headers, mapping } = table
   if (mapping.columns.quantity.length > 0) return []
 
   const headings = findUnknownColumns(headers, mapping)
-    .filter(column => holdsMostly(dataRows, column, text => parseWholeNumber(text) <= maxLikelyStock))
+    .filter(column => holdsMostly(table, column, text => parseWholeNumber(text) <= maxLikelyStock))
     .map(column => headers[column] ?? '')
     .filter(heading => !isMoneyHeading(heading))
   if (mapping.columns.price.length === 0) return pickLikelyHeadings('quantity', headings)
@@ -255,7 +248,7 @@ export function findStockCandidates(
   return stockHeadings.length > 0 ? stockHeadings : pickLikelyHeadings('quantity', headings.filter(couldBeStock))
 }
 
-function holdsMostly(dataRows: readonly string[][], column: number, fits: (text: string) => boolean): boolean {
-  const values = dataRows.map(cells => cells[column] ?? '').filter(text => text !== '')
+function holdsMostly(table: TableCells, column: number, fits: (text: string) => boolean): boolean {
+  const values = getColumnValues(table, column)
   return values.filter(fits).length > values.length / 2
 }

@@ -3,7 +3,7 @@ import { parseAmount } from '../model/amount.ts'
 import { parseWholeNumber } from '../model/cell-values.ts'
 import { fieldLabels, phrase } from '../model/phrase.ts'
 import { quoteValue, quoteValues } from '../model/validation.ts'
-import { formatColumnHint, type HeaderMapping, type TableCells } from './columns.ts'
+import { formatColumnHint, getColumnValues, type MappedCells, type TableCells } from './columns.ts'
 import {
   findStockCandidates,
   isLikelyCountHeading,
@@ -13,34 +13,25 @@ import {
 } from './long-headings.ts'
 import { splitPriceCell } from './tax-words.ts'
 
-export function describeMissingColumn(
-  headers: readonly string[],
-  dataRows: readonly string[][],
-  mapping: HeaderMapping,
-  { row, allowStockCount }: { row: number; allowStockCount: boolean },
-): string {
-  const { columns } = mapping
-  const unused = getUnusedHeadings(headers, mapping)
+export function describeMissingColumn(table: MappedCells, row: number, allowStockCount: boolean): string {
+  const { columns } = table.mapping
+  const unused = getUnusedHeadings(table)
   const describe = (field: 'title' | 'price' | 'quantity', fix: string) => {
     const values = { row, field: fieldLabels[field], unused: quoteValues(unused), fix }
     if (unused.length === 0) return phrase('row {row}: the file has no {field} column; {fix}', values)
     return phrase('row {row}: no {field} column found among {unused}; {fix}', values)
   }
   const advise = (field: 'title' | 'price', candidates: readonly string[]) =>
-    unused.length + candidates.length === 0
-      ? phrase('add one')
-      : proposeColumns(field, candidates, { headers, dataRows })
+    unused.length + candidates.length === 0 ? phrase('add one') : proposeColumns(field, candidates, table)
 
   if (columns.title.length + columns.sku.length === 0) {
-    const titles = unused.filter(heading => couldBeTitles(getValues(heading, headers, dataRows)))
-    return describe('title', advise('title', [...titles, ...findTitlesInDescriptions(headers, dataRows, mapping)]))
+    const titles = unused.filter(heading => couldBeTitles(getValues(heading, table)))
+    return describe('title', advise('title', [...titles, ...findTitlesInDescriptions(table)]))
   }
 
-  const isMoney = (heading: string) => !couldBeCounts(heading, headers, dataRows)
-  const prices = findPriceCandidates(headers, dataRows, mapping)
-  const counts = findStockCandidates(headers, dataRows, mapping).filter(
-    heading => isLikelyCountHeading(heading) || !isMoney(heading),
-  )
+  const isMoney = (heading: string) => !couldBeCounts(heading, table)
+  const prices = findPriceCandidates(table)
+  const counts = findStockCandidates(table).filter(heading => isLikelyCountHeading(heading) || !isMoney(heading))
   const mayBeCount =
     columns.quantity.length > 0 || counts.some(isLikelyCountHeading) || (counts.length > 0 && !prices.some(isMoney))
 
@@ -49,7 +40,7 @@ export function describeMissingColumn(
   }
   if (!allowStockCount || counts.length === 0 || prices.some(isMoney)) return describe('price', advise('price', prices))
 
-  const hint = proposeColumns('quantity', counts, { headers, dataRows })
+  const hint = proposeColumns('quantity', counts, table)
   if (prices.length === 0) return describe('quantity', hint)
 
   // Whole numbers under an unknown heading could be either.
@@ -58,27 +49,22 @@ export function describeMissingColumn(
 }
 
 /** Asks for a header if the first column that could hold the missing names or prices has none. */
-export function describeMissingHeader(
-  headers: readonly string[],
-  dataRows: readonly string[][],
-  mapping: HeaderMapping,
-  { row, allowStockCount }: { row: number; allowStockCount: boolean },
-): string | null {
-  const { columns } = mapping
+export function describeMissingHeader(table: MappedCells, row: number, allowStockCount: boolean): string | null {
+  const { columns } = table.mapping
   const used = new Set(Object.values(columns).flat())
   if (used.size === 0) return null
 
   const field = columns.title.length + columns.sku.length === 0 ? 'title' : 'price'
-  const width = Math.max(0, ...dataRows.map(cells => cells.length))
+  const width = Math.max(0, ...table.dataRows.map(cells => cells.length))
   for (let column = 0; column < width; column += 1) {
-    const values = getColumnValues(column, dataRows)
+    const values = getColumnValues(table, column)
     const fits = field === 'title' ? couldBeTitles(values) : couldBePrices(values) && values.some(looksLikeMoney)
     if (!fits || used.has(column)) continue
-    if (headers[column]) return null
+    if (table.headers[column]) return null
 
     const example = quoteValue(values[0])
-    if (getUnusedHeadings(headers, mapping).length > 0) {
-      const advice = describeMissingColumn(headers, dataRows, mapping, { row, allowStockCount })
+    if (getUnusedHeadings(table).length > 0) {
+      const advice = describeMissingColumn(table, row, allowStockCount)
       return phrase('{advice}; if you mean the column with {example}, give it a header', { advice, example })
     }
 
@@ -99,40 +85,33 @@ export function addCountedAdvice(fix: string): string {
 }
 
 /** Lists the description columns that may hold the titles, unless the owner has just chosen them as descriptions. */
-export function findTitlesInDescriptions(
-  headers: readonly string[],
-  dataRows: readonly string[][],
-  { columns, overriddenFields }: HeaderMapping,
-): string[] {
+export function findTitlesInDescriptions(table: MappedCells): string[] {
+  const { columns, overriddenFields } = table.mapping
   if (overriddenFields.has('description')) return []
 
   return [...columns.shortDescription, ...columns.description]
-    .filter(column => couldBeTitles(getColumnValues(column, dataRows)))
-    .map(column => headers[column] ?? '')
+    .filter(column => couldBeTitles(getColumnValues(table, column)))
+    .map(column => table.headers[column] ?? '')
 }
 
 /** Lists the unused columns that may hold the prices. */
-export function findPriceCandidates(
-  headers: readonly string[],
-  dataRows: readonly string[][],
-  mapping: HeaderMapping,
-): string[] {
-  const fitting = getUnusedHeadings(headers, mapping)
-    .filter(heading => !isLikelyCountHeading(heading) && couldBePrices(getValues(heading, headers, dataRows)))
-    .filter(heading => !isPlaceHeading(heading) || holdsMoney(heading, headers, dataRows))
+export function findPriceCandidates(table: MappedCells): string[] {
+  const fitting = getUnusedHeadings(table)
+    .filter(heading => !isLikelyCountHeading(heading) && couldBePrices(getValues(heading, table)))
+    .filter(heading => !isPlaceHeading(heading) || holdsMoney(heading, table))
   return pickLikelyHeadings('price', fitting)
 }
 
 /** Whether a column clearly has amounts of money: its heading says so, or a value has a currency or cents. */
-export function holdsMoney(heading: string, headers: readonly string[], dataRows: readonly string[][]): boolean {
-  return isMoneyHeading(heading) || getValues(heading, headers, dataRows).some(looksLikeMoney)
+export function holdsMoney(heading: string, table: TableCells): boolean {
+  return isMoneyHeading(heading) || getValues(heading, table).some(looksLikeMoney)
 }
 
 /** `2.00` looks like money, but a spreadsheet may also write a count that way. */
-export function couldBeCounts(heading: string, headers: readonly string[], dataRows: readonly string[][]): boolean {
-  if (!holdsMoney(heading, headers, dataRows)) return true
+export function couldBeCounts(heading: string, table: TableCells): boolean {
+  if (!holdsMoney(heading, table)) return true
 
-  return !isMoneyHeading(heading) && getValues(heading, headers, dataRows).filter(isAmount).every(isCount)
+  return !isMoneyHeading(heading) && getValues(heading, table).filter(isAmount).every(isCount)
 }
 
 function proposeColumns(
@@ -145,18 +124,13 @@ function proposeColumns(
   return phrase('the values fit in {candidates}; {hint}', { candidates: quoteValues(candidates), hint })
 }
 
-function getUnusedHeadings(headers: readonly string[], { columns }: HeaderMapping): string[] {
-  const used = new Set(Object.values(columns).flat())
+function getUnusedHeadings({ headers, mapping }: MappedCells): string[] {
+  const used = new Set(Object.values(mapping.columns).flat())
   return headers.filter((heading, column) => heading !== '' && !used.has(column))
 }
 
-function getValues(heading: string, headers: readonly string[], dataRows: readonly string[][]): string[] {
-  return getColumnValues(headers.indexOf(heading), dataRows)
-}
-
-function getColumnValues(column: number, dataRows: readonly string[][]): string[] {
-  return dataRows.map(cells => cells[column] ?? '').filter(text => text !== '')
-}
+const getValues = (heading: string, table: TableCells): string[] =>
+  getColumnValues(table, table.headers.indexOf(heading))
 
 const looksLikeMoney = (text: string): boolean => /\p{Sc}|[.,]\d\d?\b/u.test(text)
 
