@@ -1,14 +1,12 @@
-import { listingFieldNames } from '@bazaar/contract/store/listing-rules'
 import { fieldLabels, phrase } from '../model/phrase.ts'
 import type { PlannedListing } from '../model/types.ts'
-
-const clearableFields = ['description', 'category', 'isDraft', 'delivery', 'position', ...listingFieldNames] as const
+import { detailFields } from './match-listings.ts'
 
 /** Finds the fields that the plan resets to their defaults, whether the cell is empty or says `no`, `ship`, or `0`. */
-export function findClearedFields(planned: PlannedListing): (typeof clearableFields)[number][] {
+export function findClearedFields(planned: PlannedListing): (typeof detailFields)[number][] {
   if (planned.isNew) return []
 
-  return clearableFields.filter(field =>
+  return detailFields.filter(field =>
     field === 'delivery' ? planned.delivery === 'ship' : field in planned && !planned[field],
   )
 }
