@@ -142,6 +142,12 @@ t.test("a preview that others have overtaken is shown again, and the result name
   await page.getByText('Some of these products changed in the meantime').waitFor()
   t.hasStrict(await shop.requestOrThrow('GET', '/products/JUG'), { price: 19 })
 
+  const error = { code: 400, reason: 'INVALID', message: 'a key is malformed' }
+  await page.route('**/page/edited-cells', route => route.fulfill({ status: 400, json: { error } }), { times: 1 })
+  await clickButton('Import 1 product')
+  await page.getByText('The server rejected this: a key is malformed').waitFor()
+
+  await page.getByRole('link', { name: 'Import again' }).click()
   await clickButton('Import 1 product')
   await waitForHeading('Import complete')
   await page.getByText('Quantities left out, because “Update stock from the file” is off: "Jug" 5 → 8').waitFor()

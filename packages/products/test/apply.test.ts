@@ -46,6 +46,22 @@ t.test('nothing is downloaded without consent', async t => {
   t.strictSame(downloads, [])
 })
 
+t.test("an import stops with the shop's own error if its edits can't be remembered, except on 3.0", async t => {
+  const plan = { ...emptyPlan, changes: [{ name: 'Mug', price: 1 }] }
+  const error = { code: 409, message: 'changed' }
+  const { target, requests } = createTarget(({ path }) => (path === '/page/edited-cells' ? { error } : undefined))
+  const apply = () => applyImport(plan, target, { ...options, editedCells: ['aaaaaaaa1'] })
+
+  t.equal(await apply().catch(thrown => thrown), error)
+  t.strictSame(requests.splice(0), [
+    { method: 'POST', path: '/page/edited-cells', body: { editedCells: ['aaaaaaaa1'] } },
+  ])
+
+  error.code = 404
+  await apply()
+  t.equal(requests.at(-1)?.path, '/products')
+})
+
 t.test('each URL is downloaded once, and only a few at a time', async t => {
   const { target, downloads } = createTarget()
   const { storeImage } = target

@@ -20,7 +20,10 @@ export type StoredImageResult = { id: string } | { problem: string }
 
 /** The shop that an import is applied to. The CLI and the admin each reach it in their own way. */
 export interface ImportTarget {
-  /** Sends a request so that it takes effect at most once. Resolves to any 4xx error, and throws on an outage. */
+  /**
+   * Sends a request so that it takes effect at most once. Resolves to any 4xx error, and throws on an outage. Both are
+   * of the class that the caller explains to the seller.
+   */
   send<Method extends ImportRequest['method'], Path extends string>(
     request: RouteRequest<Method, Path>,
   ): Promise<ImportResponse<RouteResponse<Method, Path>>>
