@@ -33,13 +33,21 @@ t.test('a shop remembers the edited cells of concurrent imports, and forgets the
   const list = async () => (await app.inject('/page/export-id')).json().data.editedCells
   t.strictSame(await list(), [])
 
-  await Promise.all([add(['aaaaaaaa1']), add(['bbbbbbbb2'])])
-  t.equal((await add(['two\nlines'])).statusCode, 400)
-  t.strictSame((await list()).sort(), ['aaaaaaaa1', 'bbbbbbbb2'])
+  // Another import finishes between this one's read and its write.
+  const write = records.write.bind(records)
+  records.write = async writes => {
+    records.write = write
+    await add(['bbbbbbbb2'])
+    return write(writes)
+  }
 
   await add(['aaaaaaaa1'])
+  t.equal((await add(['two\nlines'])).statusCode, 400)
+  t.strictSame(await list(), ['bbbbbbbb2', 'aaaaaaaa1'])
+
+  await add(['bbbbbbbb2'])
   await add(Array.from({ length: 199_999 }, (_, index) => String(index).padStart(9, '0')))
   const cells = await list()
-  t.strictSame([cells.length, cells[0]], [200_000, 'aaaaaaaa1'])
+  t.strictSame([cells.length, cells[0]], [200_000, 'bbbbbbbb2'])
   t.ok(records.bodies.get('edited-cells').length <= maxRecordBodyBytes)
 })
