@@ -66,7 +66,7 @@ t.test('only a 404 means that the shop lacks an image', async t => {
 t.test('an import goes on after a rejected change, and stops once it may change nothing', async t => {
   const send = () => adminImportTarget.send({ method: 'PUT', path: '/products', body: [] })
   mockApi(...[400, 403, 401].map(status => createFailure('REFUSED', {}, status)))
-  t.strictSame(await send(), { error: { code: 400, reason: 'REFUSED', message: 'REFUSED' } })
+  assertShape(t, await send(), { error: { name: 'ApiRequestError', code: 400, reason: 'REFUSED', message: 'REFUSED' } })
   for (const status of [403, 401]) await t.rejects(send(), { status })
 })
 
