@@ -23,6 +23,7 @@ import t from 'tap'
 import { assertShape } from '../support/assert-shape.ts'
 import { buyOneUnit } from '../support/buyers.ts'
 import { S3Server, s3SkipReason } from '../support/s3-server.ts'
+import { waitForStoredChanges } from '../support/stored-changes.ts'
 import { createTempDirectory } from '../support/temp-directory.ts'
 import { TestShop } from '../support/test-shop.ts'
 import { waitFor } from '../support/wait.ts'
@@ -110,6 +111,7 @@ t.test(
     symlinkSync(createTempDirectory({ parent: otherDisk }), mountPoint)
     await ownShop.request('POST', '/backups/run')
     t.hasStrict(await waitForBackup(), { isOnDataDisk: false, lastError: null })
+    await waitForStoredChanges(ownShop, mountPoint)
 
     const hiddenFiles = readdirSync(`${mountPoint}-old`)
     renameSync(mountPoint, `${mountPoint}-disk`)

@@ -16,7 +16,8 @@ async function backUpToOtherDisk() {
   mkdirSync(data)
   symlinkSync(createTempDirectory({ parent: otherDisk }), mountPoint)
   mkdirSync(path)
-  await rememberDisk(path, data)
+  writeFileSync(join(path, 'first.jsonl'), '')
+  await rememberDisk(path, data, 'first.jsonl')
 
   const unmount = () => {
     rmSync(mountPoint)
@@ -39,7 +40,7 @@ t.test("an unmounted disk is refused until the owner accepts the data's disk", {
   const refusal = `${problem}; mount the backup disk, or, to back up here from now on, run: rm ${savedFile}`
   t.equal(await check(), refusal)
 
-  await rememberDisk(path, data, { onlyIfUnknown: true })
+  await rememberDisk(path, data, 'first.jsonl')
   t.equal(await check(), refusal, 'after changes that were sent just before the disk was unmounted')
 
   mkdirSync(path)
@@ -51,8 +52,16 @@ t.test("an unmounted disk is refused until the owner accepts the data's disk", {
 
   rmSync(savedFile)
   t.equal(await check(), 'accepted')
-  await rememberDisk(path, data)
+  await rememberDisk(path, data, 'older.jsonl')
   t.equal(await check(), 'accepted', "a directory that was on the data's disk before")
+
+  const movedTo = createTempDirectory({ parent: otherDisk })
+  cpSync(path, movedTo, { recursive: true })
+  rmSync(path, { recursive: true })
+  symlinkSync(movedTo, path)
+  await rememberDisk(path, data, 'older.jsonl')
+  rmSync(path)
+  t.equal(await check(), refusal, 'after the backups have moved to another disk, which is then unmounted')
 })
 
 t.test("the data's disk is accepted for moved backups, another path, or a copied shop", { skip }, async t => {

@@ -4,6 +4,7 @@
  */
 import { existsSync, statSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
 import { shellQuote } from '@bazaar/contract'
 import { localFilePath, readJsonFile, readMachineId, writeFileAtomic } from '@bazaar/data-directory'
 import { DestinationError } from '../destinations/destination.ts'
@@ -46,8 +47,8 @@ export async function assertDiskIsMounted(path: string, dataDirectory: string, l
   throw new DestinationError('missing-bucket', `${problem}; ${fix}`)
 }
 
-/** Call this when the directory has the shop's last backup. It never fails, because a full data disk needs backups too. */
-export async function rememberDisk(path: string, dataDirectory: string, { onlyIfUnknown = false } = {}): Promise<void> {
+/** Saves which disk has the shop's last backup. It never fails, because a full data disk needs backups too. */
+export async function rememberDisk(path: string, dataDirectory: string, lastBackupName: string): Promise<void> {
   const file = localFilePath(dataDirectory, 'backupDisk')
 
   try {
@@ -56,11 +57,12 @@ export async function rememberDisk(path: string, dataDirectory: string, { onlyIf
       disk: findDisk(path, dataDirectory),
       server: await identifyServer(dataDirectory),
     }
-    const saved = await readJsonFile<SavedDisk | null>(file, null).catch(() => null)
-    const isKnown = saved?.path === path && saved.server === current.server
-    if (isKnown && (onlyIfUnknown || saved.disk === current.disk)) return
 
-    await writeFileAtomic(file, `${JSON.stringify(current)}\n`)
+    // The disk may have been unmounted since the caller wrote to it.
+    if (!existsSync(join(path, lastBackupName))) return
+
+    const saved = await readJsonFile(file, null).catch(() => null)
+    if (!isDeepStrictEqual(saved, current)) await writeFileAtomic(file, `${JSON.stringify(current)}\n`)
   } catch {
     // The next backup or change file tries again.
   }
