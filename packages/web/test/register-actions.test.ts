@@ -1,4 +1,5 @@
 import './fixtures/browser-globals.ts'
+import { sampleProducts } from '@bazaar/contract/rules/samples'
 import t from 'tap'
 import { assertShape } from '../../../test/support/assert-shape.ts'
 import { cachedOrders, cacheFetchedOrders, cacheOrders } from '../src/admin/orders/model/order-cache.ts'
@@ -231,21 +232,20 @@ t.test("a mixed cart gets a customer ID for its limited product, and an empty na
 })
 
 t.test('a sale records its payment only once a product has been added or archived', async t => {
-  const tux = { name: 'Tux', price: 25.99, quantity: 9 }
-  const fox = { name: 'Fox', price: 19.99, quantity: 9 }
+  const samples = sampleProducts.map(sample => ({ ...sample, quantity: 9 }))
   const vase = { name: 'VASE', price: 40, quantity: 1 }
   t.teardown(() => {
     archivedProducts.value = new Map()
   })
 
   for (const [title, hasOwnProducts, rows, payment] of [
-    ['only samples', false, [tux], undefined],
-    ['an own product, added in this visit', false, [tux, vase], 'cash'],
-    ['an own product, added and archived in this visit', false, [tux, { ...vase, isArchived: true }], 'cash'],
-    ['an import that kept one sample and removed another', false, [tux, { ...fox, isArchived: true }], 'cash'],
-    ["an archived own product that the tab hasn't loaded", true, [tux], 'cash'],
+    ['only samples', false, samples, undefined],
+    ['an own product, added in this visit', false, [...samples, vase], 'cash'],
+    ['an own product, added and archived in this visit', false, [...samples, { ...vase, isArchived: true }], 'cash'],
+    ["archived samples that the tab hasn't loaded", false, samples.slice(0, 1), 'cash'],
+    ["an archived own product that the tab hasn't loaded", true, samples, 'cash'],
   ] as const) {
-    openAdmin({ samples: ['Tux'], hasOwnProducts })
+    openAdmin({ samples: samples.map(({ name }) => name), hasOwnProducts })
     storeProducts(rows, { isComplete: true })
     emptyCart()
     addToCart('Tux')

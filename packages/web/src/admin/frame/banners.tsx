@@ -1,6 +1,6 @@
 import { t } from '../../shared/i18n.ts'
 import { buildHref, route } from '../state/router.ts'
-import { isSampleShop } from '../state/sample-products.ts'
+import { isSampleShop, isTrial } from '../state/sample-products.ts'
 import { isOwner } from '../state/shop-info.ts'
 import { isTestMode } from '../state/store-info.ts'
 import { Notice } from '../ui/layout.tsx'
@@ -20,7 +20,7 @@ export function Banners() {
           {isOwner.value && <a href={buildHref('settings', 'payments')}>{t('Go live')}</a>}
         </p>
       )}
-      {isOwner.value && isSampleShop.value && route.value.view === 'register' && (
+      {isOwner.value && isSampleShop.value && isTrial.value && route.value.view === 'register' && (
         <p class="test-mode">
           {t('<b>These are sample products.</b> Try a sale, or start with your own.')}{' '}
           <a href={buildHref('home', 'setup')}>{t('Set up your store')}</a>

@@ -1,5 +1,5 @@
 import type { Product } from '@bazaar/contract'
-import { looksLikeSample } from '@bazaar/contract/rules/samples'
+import { looksLikeSample, sampleProducts } from '@bazaar/contract/rules/samples'
 import { computed } from '@preact/signals'
 import { archivedProducts, areProductsLoaded, products } from './product-state.ts'
 import { canPlaceOrders, shopInfo, userCan } from './shop-info.ts'
@@ -23,11 +23,15 @@ export const hasOnlySampleProducts = computed(
 )
 
 /**
- * True until the shop's first own product, or until a sample is archived. An import of a real `Kite` for 12.00 archives
- * the other samples, but the Kite still counts as one, so only a recorded payment keeps its sales in the reports.
+ * True until the owner adds a product or archives a sample. An import of a real `Kite` for 12.00 archives the other
+ * samples, but the Kite still counts as one, so its sales would become void without a payment.
  */
 export const isTrial = computed(
-  () => hasOnlySampleProducts.value && shopInfo.value?.hasOwnProducts === false && archivedProducts.value.size === 0,
+  () =>
+    hasOnlySampleProducts.value &&
+    products.value.size === sampleProducts.length &&
+    shopInfo.value?.hasOwnProducts === false &&
+    archivedProducts.value.size === 0,
 )
 
 /** The part of a request that records how an order was paid. A trial sale gets none, so that it becomes void later. */
