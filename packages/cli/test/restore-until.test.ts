@@ -1,4 +1,4 @@
-import { readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import t from 'tap'
 import { setNow } from '../../../test/support/set-now.ts'
@@ -222,6 +222,16 @@ t.test('an order that was sent while the next backup was made counts, until that
   await shop.backUp(5)
   shop.sendOrders(6, 20)
   t.strictSame((await shop.tryChoices(first, ...untilMinute(10))).choices, [['1', '2', '3', '6']])
+})
+
+t.test("changes can't be known to have overtaken a damaged backup", async t => {
+  const shop = await ShopWithChanges.create()
+  shop.sell(2)
+  const damaged = await shop.backUp(3, { isVerified: false })
+  shop.sendOrders(4)
+  truncateSync(damaged, 200)
+
+  t.match((await shop.tryChoices(join(shop.root, shop.backup), ...untilMinute(7))).message, 'no change file covers')
 })
 
 t.test('a time is refused if its backup has expired, and the shop has gone back since', async t => {
