@@ -76,7 +76,7 @@ export async function testEc2Instance(t: Test, image: BaseImage, directory: stri
   const getUserData = async (commit: string, context: Record<string, string> = {}) => {
     const template = await synthesizeTemplate({ ...defaults, commit, ...context }, cdkOutput)
 
-    // Each deployment has its own signal URL. With a failed one's URL, a success would count as too late.
+    // Each deployment needs its own signal URL, because a success after a failure at the same URL counts as too late.
     const deployment = commit + (context.restoreFrom?.replace('s3://', '-') ?? '')
     const userData = extractUserData(template, signalUrl + deployment)
     return userData.replace(' AWS_ENDPOINT_URL=', ` AWS_ENDPOINT_URL_S3=${s3.endpoint}$&`)

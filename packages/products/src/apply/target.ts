@@ -21,8 +21,8 @@ export type StoredImageResult = { id: string } | { problem: string }
 /** The shop that an import is applied to. The CLI and the admin each reach it in their own way. */
 export interface ImportTarget {
   /**
-   * Sends a request so that it takes effect at most once. Resolves to any 4xx error, and throws on an outage. Both are
-   * of the class that the caller explains to the seller.
+   * Sends a request so that it takes effect at most once. Resolves to `{ error }` if the shop rejects the change, and
+   * throws on an outage. `error` is the caller's own error object, so the import can rethrow it.
    */
   send<Method extends ImportRequest['method'], Path extends string>(
     request: RouteRequest<Method, Path>,
