@@ -22,6 +22,10 @@ t.test("the sale that Home invites, and a sample that waits in an open Ship, don
   await press('Cash')
   await admin.getByText('Order #1 is paid').waitFor()
 
+  await admin.getByText('Try a sale').waitFor()
+  await api('DELETE', '/products/Marbles')
+  await admin.getByText('Try a sale').waitFor({ state: 'detached' })
+
   await api('POST', '/orders', { lines: [{ name: 'Tux', quantity: 1 }], packed: false })
   await visit('ship')
   await admin.getByLabel('Select order #2').waitFor()
