@@ -224,7 +224,7 @@ t.test('an order that was sent while the next backup was made counts, until that
   t.strictSame((await shop.tryChoices(first, ...untilMinute(10))).choices, [['1', '2', '3', '6']])
 })
 
-t.test("changes can't be known to have overtaken a damaged backup", async t => {
+t.test('a time after a damaged backup is refused, even if changes were sent after it', async t => {
   const shop = await ShopWithChanges.create()
   shop.sell(2)
   const damaged = await shop.backUp(3, { isVerified: false })

@@ -22,7 +22,7 @@ export type StoredImageResult = { id: string } | { problem: string }
 export interface ImportTarget {
   /**
    * Sends a request so that it takes effect at most once. Resolves to `{ error }` if the shop rejects the change, and
-   * throws on an outage. `error` is the caller's own error object, so the import can rethrow it.
+   * throws on an outage. `error` is the CLI's or the admin's own error, so the import can rethrow it.
    */
   send<Method extends ImportRequest['method'], Path extends string>(
     request: RouteRequest<Method, Path>,

@@ -24,7 +24,8 @@ export const hasOnlySampleProducts = computed(
 
 /**
  * True until the owner adds a product or archives a sample. An import of a real `Kite` for 12.00 archives the other
- * samples, but the Kite still counts as one, so its sales would become void without a payment.
+ * samples, but the Kite still counts as one, so its sales must record a payment, or they would become void. The active
+ * samples are counted because the archive may not have loaded.
  */
 export const isTrial = computed(
   () =>
