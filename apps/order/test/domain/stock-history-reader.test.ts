@@ -132,7 +132,7 @@ t.test('the days before the date of an archive have no sales, because some of th
 })
 
 t.test('after random activity, the changes in each history add up to the current stock', async t => {
-  const seed = Date.now() % 1e6
+  const seed = Number(process.env.SEED ?? Date.now() % 1e6)
   const random = createSeededRandom(seed)
   const randomInt = random.nextInt
   const names = ['Tux', 'Zoë "the/ 🦊"', ...Array.from({ length: 60 }, (_, index) => `P${index}`)]
