@@ -2,7 +2,7 @@
  * Keeps backups out of the directory that an unmounted disk leaves behind. Each server remembers for itself which kind
  * of disk the directory was on, because a replacement server may have only one.
  */
-import { existsSync, statSync } from 'node:fs'
+import { existsSync, realpathSync, statSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { shellQuote } from '@bazaar/contract'
@@ -15,6 +15,8 @@ type Disk = 'data' | 'system' | 'separate'
 interface SavedDisk {
   readonly path: string
   readonly disk: Disk
+  /** Needed when the mount point itself is on a separate disk, such as `/home`. */
+  readonly mountPoint: string
   /** Differs once the data directory has been copied, or moved to another server. */
   readonly server: string
 }
@@ -31,8 +33,7 @@ export function findDisk(path: string, dataDirectory: string): Disk {
  * proves nothing, because it may have been under the mount point all along.
  */
 export async function assertDiskIsMounted(path: string, dataDirectory: string, lastBackupName?: string): Promise<void> {
-  const disk = findDisk(path, dataDirectory)
-  if (disk === 'separate' || (lastBackupName !== undefined && existsSync(join(path, lastBackupName)))) return
+  if (lastBackupName !== undefined && existsSync(join(path, lastBackupName))) return
 
   const file = localFilePath(dataDirectory, 'backupDisk')
   const fix = `mount the backup disk, or, to back up here from now on, run: rm ${shellQuote(file)}`
@@ -40,10 +41,14 @@ export async function assertDiskIsMounted(path: string, dataDirectory: string, l
     throw new DestinationError('other', `${error.message}, so ${path} may be on the wrong disk; ${fix}`)
   })
   if (saved?.path !== path || saved.server !== (await identifyServer(dataDirectory))) return
-  if (saved.disk === disk || saved.disk === 'data') return
 
-  const place = disk === 'data' ? "the data directory's disk" : 'the system disk'
-  const problem = `${path} was on another disk, but is now on ${place} and lacks the last backup`
+  const disk = findDisk(path, dataDirectory)
+  const parent = dirname(saved.mountPoint)
+  const hasLeft = disk === 'separate' ? getDevice(path) === getDevice(parent) : disk !== saved.disk
+  if (!hasLeft || saved.disk === 'data') return
+
+  const places = { data: "the data directory's disk", system: 'the system disk', separate: `the disk of ${parent}` }
+  const problem = `${path} was on another disk, but is now on ${places[disk]} and lacks the last backup`
   throw new DestinationError('missing-bucket', `${problem}; ${fix}`)
 }
 
@@ -55,6 +60,7 @@ export async function rememberDisk(path: string, dataDirectory: string, lastBack
     const current: SavedDisk = {
       path,
       disk: findDisk(path, dataDirectory),
+      mountPoint: findMountPoint(realpathSync(path)),
       server: await identifyServer(dataDirectory),
     }
 
@@ -70,6 +76,11 @@ export async function rememberDisk(path: string, dataDirectory: string, lastBack
 
 async function identifyServer(dataDirectory: string): Promise<string> {
   return `${await readMachineId()} ${statSync(dataDirectory).ino}`
+}
+
+function findMountPoint(path: string): string {
+  const parent = dirname(path)
+  return parent === path || getDevice(parent) !== getDevice(path) ? path : findMountPoint(parent)
 }
 
 function getDevice(path: string): number {
