@@ -23,9 +23,9 @@ export const hasOnlySampleProducts = computed(
 )
 
 /**
- * True until the owner adds a product or archives a sample. An import of a real `Kite` for 12.00 archives the other
- * samples, but the Kite still counts as one, so its sales must record a payment, or they would become void. The active
- * samples are counted because the archive may not have loaded.
+ * True until the owner adds a product or archives a sample. Importing a real `Kite` for 12.00 archives the other
+ * samples, but the Kite still looks like a sample. Its sales must record a payment, or they would become void later.
+ * Archived products may not have loaded yet, so the active ones are counted too.
  */
 export const isTrial = computed(
   () =>
