@@ -15,7 +15,7 @@ type Disk = 'data' | 'system' | 'separate'
 interface SavedDisk {
   readonly path: string
   readonly disk: Disk
-  /** Needed when the mount point itself is on a separate disk, such as `/home`. */
+  /** After an unmount, the directory is on the disk of this path's parent, which may be separate too, like `/home`. */
   readonly mountPoint: string
   /** Differs once the data directory has been copied, or moved to another server. */
   readonly server: string

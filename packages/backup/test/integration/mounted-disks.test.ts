@@ -9,7 +9,7 @@ const skip = process.getuid?.() !== 0 && 'only root can mount a disk'
 
 const mountEmptyDisk = directory => execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=1m', 'tmpfs', directory])
 
-t.test('an unmounted disk is noticed when its mount point is on a disk of its own', { skip }, async t => {
+t.test('an unmounted disk is noticed when its mount point is on a third disk, such as /home', { skip }, async t => {
   const home = createTempDirectory()
   mountEmptyDisk(home)
   t.teardown(() => execFileSync('umount', ['--lazy', home]))

@@ -23,9 +23,9 @@ export const hasOnlySampleProducts = computed(
 )
 
 /**
- * True until the owner adds a product or archives a sample. Importing a real `Kite` for 12.00 archives the other
- * samples, but the Kite still looks like a sample. Its sales must record a payment, or they would become void later.
- * Archived products may not have loaded yet, so the active ones are counted too.
+ * True until the owner adds a product or archives a sample. Importing a real product with a sample's name and price
+ * only archives the other samples. Its sales must still record a payment, or they would become void later.
+ * Archived products may not have loaded yet, so a missing sample also ends the trial.
  */
 export const isTrial = computed(
   () =>
