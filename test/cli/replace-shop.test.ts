@@ -1,12 +1,11 @@
 // `archive` and `restore --replace` on a shop that was started with `up`. test/deploy/ runs them under systemd.
-import { execFileSync } from 'node:child_process'
 import { appendFileSync, existsSync, readdirSync, readFileSync, rmSync, statfsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
 import { assertShape } from '../support/assert-shape.ts'
 import { FakeClock } from '../support/fake-clock.ts'
 import { testReplacing } from '../support/scenarios/replacing.ts'
-import { createTempDirectory } from '../support/temp-directory.ts'
+import { mountSmallDisk, withoutRoot } from '../support/small-disk.ts'
 import { TestShop } from '../support/test-shop.ts'
 
 const archive = (directory: string) => ['archive', '--since', '2020-01-01', directory]
@@ -14,7 +13,6 @@ const replace = () => ['restore', 'shop.copy', '--replace']
 const placeOrder = (shop: TestShop) => shop.requestOrThrow('POST', '/orders', { name: 'Tux', quantity: 1 })
 const listNumbers = async (shop: TestShop) => (await shop.requestOrThrow('GET', '/orders')).map(({ number }) => number)
 const listSetAside = (shop: TestShop) => readdirSync(shop.dataDirectory).filter(name => name.startsWith('replaced-'))
-const withoutRoot = process.getuid?.() !== 0 && 'only root can mount a small disk'
 
 /** Starts a shop that keeps its port when a command reopens it. */
 async function upOnFixedPort(shop: TestShop): Promise<void> {
@@ -33,13 +31,6 @@ async function createShop(t: Test, disk?: string): Promise<TestShop> {
   await placeOrder(shop)
   await shop.runOrThrow('backup', 'shop.copy')
   return shop
-}
-
-function mountSmallDisk(t: Test): string {
-  const disk = createTempDirectory()
-  execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=16m', 'tmpfs', disk])
-  t.teardown(() => execFileSync('umount', ['--lazy', disk]))
-  return disk
 }
 
 /** Runs a command that executes the code `fault` at its `step`th rename or removal of the marker, just before it. */

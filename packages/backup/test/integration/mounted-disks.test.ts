@@ -2,18 +2,14 @@ import { execFileSync } from 'node:child_process'
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
+import { mountSmallDisk, withoutRoot as skip } from '../../../../test/support/small-disk.ts'
 import { createTempDirectory } from '../../../../test/support/temp-directory.ts'
 import { assertDiskIsMounted, rememberDisk } from '../../src/worker/backup-disk.ts'
-
-const skip = process.getuid?.() !== 0 && 'only root can mount a disk'
 
 const mountEmptyDisk = directory => execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=1m', 'tmpfs', directory])
 
 t.test('an unmounted disk is noticed when its mount point is on a third disk, such as /home', { skip }, async t => {
-  const home = createTempDirectory()
-  mountEmptyDisk(home)
-  t.teardown(() => execFileSync('umount', ['--lazy', home]))
-
+  const home = mountSmallDisk(t)
   const mountPoint = join(home, 'usb')
   const link = join(createTempDirectory(), 'backups')
   mkdirSync(mountPoint)
@@ -39,11 +35,8 @@ t.test('an unmounted disk is noticed when its mount point is on a third disk, su
   }
 })
 
-t.test("a directory that stays on its disk may lose its backups, even if it isn't a mount point", { skip }, async t => {
-  const [data, home] = [createTempDirectory(), createTempDirectory()]
-  mountEmptyDisk(home)
-  t.teardown(() => execFileSync('umount', ['--lazy', home]))
-
+t.test("a deleted backup on a third disk isn't mistaken for an unmount", { skip }, async t => {
+  const [data, home] = [createTempDirectory(), mountSmallDisk(t)]
   const path = join(home, 'shop', 'backups')
   mkdirSync(path, { recursive: true })
   writeFileSync(join(path, 'older.jsonl'), '')
